@@ -17,6 +17,7 @@ interface Booking {
   bookAtRandom(): void;
   report(): string;
   nap(): void;
+  compose(how: string): string;
   reserve(): void;
   approve(): void;
   remove(): void;
@@ -85,6 +86,7 @@ export function describeWorkflows(bed: WorkflowBed): void {
   const hotel = new Hotel(bed);
   describe("a workflow", () => describeWaits(hotel));
   describe("a workflow", () => describeNested(hotel));
+  describe("a workflow", () => describeComposition(hotel));
   describe("an http method", () => describeHttp(hotel));
   describe("an http method", () => describeRefusedSends(hotel));
   describe("a stream", () => describeStreams(hotel));
@@ -187,6 +189,39 @@ function describeNested(hotel: Hotel): void {
       await Promise.all(Array.from({ length: 64 }, () => start(hotel.booking("full")).nap()));
       const url = hotel.urlOf("Booking/objects/full/invokes/nap");
       expect((await fetch(url, { method: "POST" })).status).toBe(429);
+    },
+    PATIENCE_MS,
+  );
+}
+
+function describeComposition(hotel: Hotel): void {
+  it.each([
+    ["timeout", "TimeoutError"],
+    ["step", "sleep"],
+    ["signal", "with-signal-a"],
+    ["interrupt", "INTERRUPTED"],
+  ])(
+    "combines a wait with a %s",
+    async (how, result) => {
+      expect(await hotel.booking(`with-${how}`).compose(how)).toBe(result);
+    },
+    PATIENCE_MS,
+  );
+
+  it.each([
+    ["approve", "by-approve-b"],
+    ["remove", "CALL_CANCELLED"],
+  ] as const)(
+    "is woken by the child that %s ends, and leaves the other",
+    async (end, result) => {
+      const id = `by-${end}`;
+      const race = await start(hotel.booking(id)).compose("race");
+      await hotel.callOf(id, ({ state, due_at: due = "" }) => {
+        return state === "waiting" && Date.parse(due) > Date.now() + 3_600_000;
+      });
+      await hotel.booking(`${id}-b`)[end]();
+      expect(await race.result()).toBe(result);
+      await hotel.awaitsApproval(`${id}-a`);
     },
     PATIENCE_MS,
   );

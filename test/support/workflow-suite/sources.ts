@@ -16,7 +16,7 @@ export const PACKAGE = "hotel";
 
 /** `charge` is the name of the step that a deploy may change. */
 export function bookingSource(charge = "charge"): string {
-  return `import { index, method, OaaSError, OaaSObject, query, remote, send, sleep, until } from "oaas";
+  return `import { index, interrupt, method, OaaSError, OaaSObject, query, remote, send, sleep, until } from "oaas";
 import type Mail from "./mail.ts";
 
 export default class Booking extends OaaSObject {
@@ -63,6 +63,29 @@ export default class Booking extends OaaSObject {
   @method({ workflow: true })
   async nap() {
     await sleep("nap", { after: 600_000 });
+  }
+
+  @method({ workflow: true })
+  async approval() {
+    await until("approval", remote<Booking>(this.ref).isApproved);
+    return this.ref.id;
+  }
+
+  @method({ workflow: true })
+  async compose(how: string) {
+    const [a, b] = ["-a", "-b"].map((end) => remote<Booking>(this.ref.cls, this.ref.id + end));
+    const named = (error: Error & { code?: unknown }) => error.code ?? error.name;
+    if (how === "race") return await Promise.race([a.approval(), b.approval()]).catch(named);
+    if (how === "timeout") return await this.step("child", () => a.approval(), { timeout: 300, attempts: 1 }).catch(named);
+    if (how === "step") {
+      const slow = this.step("slow", () => new Promise((resolve) => setTimeout(resolve, 3_000, "step")));
+      return (await Promise.race([slow, sleep("limit", { after: 50 })])) ?? "sleep";
+    }
+    const child = a.approval();
+    await b.approve();
+    await sleep("pause", { after: 100 });
+    await (how === "signal" ? a.approve() : interrupt(child));
+    return await child.catch(named);
   }
 
   @method()

@@ -82,6 +82,38 @@ export class OaaSError extends Error {
   }
 }
 
+/**
+ * Thrown once into a workflow that is interrupted, so that it can clean up. Later steps, calls and
+ * waits run as usual. If it leaves the method, the caller gets it with the code "INTERRUPTED".
+ *
+ * @example
+ * ```ts
+ * import { Interrupted, method, OaaSObject, sleep } from "oaas";
+ *
+ * export default class Trial extends OaaSObject {
+ *   @method({ workflow: true })
+ *   async run() {
+ *     try {
+ *       await sleep("trial", { after: 86_400_000 });
+ *       return "over";
+ *     } catch (error) {
+ *       if (error instanceof Interrupted) return "stopped";
+ *       throw error;
+ *     }
+ *   }
+ * }
+ * ```
+ */
+export class Interrupted extends OaaSError {
+  /** "Interrupted". */
+  override readonly name: string = "Interrupted";
+
+  /** Creates the error that the platform throws. */
+  constructor() {
+    super("the workflow was interrupted", { code: "INTERRUPTED" });
+  }
+}
+
 /** A called method has answered with a failure other than OaaSError, and has written nothing. */
 export class FailedCall extends Error {}
 

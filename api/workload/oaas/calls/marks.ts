@@ -47,19 +47,20 @@ export function endMarkOf(key: string): string {
 }
 
 /** The mark of a wait or child that begins now. */
-export function renderStart(start: WaitStart, nowMs: number): NamedRecord {
+export function renderStart(start: WaitStart, revision: string, nowMs: number): NamedRecord {
   const { kind, name, isPolled } = start;
+  const facts = { of: name, revision: revision || undefined };
   const result =
     kind === "call"
       ? encodeMark({ atMs: nowMs, isPolled })
-      : encodeMark({ atMs: nowMs, untilMs: deadlineMsOf(start, nowMs) }, { of: name, role: kind });
+      : encodeMark({ atMs: nowMs, untilMs: deadlineMsOf(start, nowMs) }, { ...facts, role: kind });
   return { name: startMarkOf(name), result };
 }
 
 /** The stored form of a mark. */
 export function encodeMark(
   mark: Partial<Mark>,
-  facts: Pick<StepRecord, "of" | "role"> = {},
+  facts: Pick<StepRecord, "of" | "role" | "revision"> = {},
 ): Uint8Array {
   return encodeStepRecord({ ...facts, kind: "started", note: "", json: JSON.stringify(mark) });
 }

@@ -42,6 +42,8 @@ export interface WaitStart extends WaitName, Deadline {
 /** The waits of a workflow of call format 3, which may have several at once. */
 export interface OpenWaits {
   readonly starts: readonly WaitStart[];
+  /** The revision of the code that has begun them; empty if it is unknown. */
+  readonly revision: string;
   /** The number of notices that the attempt has seen. */
   readonly notices: number;
   readonly hasChildren: boolean;
@@ -152,6 +154,7 @@ function parseOpenWaits(fields: JsonFields): OpenWaits {
       const wait = parseWait(start);
       return wait === undefined ? [] : [{ ...wait, isPolled: start?.["isPolled"] === true }];
     }),
+    revision: cutUtf8(textOf(fields["revision"]) ?? "", STEP_NAME_BYTES_MAX),
     notices: countOf(fields["notices"]) ?? 0,
     hasChildren: fields["hasChildren"] === true,
     hasAsked: fields["hasAsked"] === true,

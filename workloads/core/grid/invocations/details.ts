@@ -266,6 +266,7 @@ const CODECS: { readonly [Name in keyof Values]: Codec<Values[Name]> } = {
   open: {
     write: (writer, value) => {
       writer.varint(value.notices);
+      writer.text(value.revision);
       for (const flag of [value.hasChildren, value.hasAsked]) writer.byte(flag ? 1 : 0);
       writer.varint(value.starts.length);
       for (const start of value.starts) {
@@ -276,6 +277,7 @@ const CODECS: { readonly [Name in keyof Values]: Codec<Values[Name]> } = {
     },
     read: (reader) => ({
       notices: reader.varint(),
+      revision: TEXT.read(reader),
       hasChildren: reader.bool(),
       hasAsked: reader.bool(),
       starts: Array.from({ length: reader.varint() }, () => ({

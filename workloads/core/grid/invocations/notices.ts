@@ -2,7 +2,7 @@
 // children. A notice only says that a result can be fetched, so a repeated or false one is harmless.
 import { STEPS_MAX } from "#api/workload/oaas/calls/durable.ts";
 import { encodeMark, INTERRUPTION_MARK, renderStart } from "#api/workload/oaas/calls/marks.ts";
-import type { WaitStart } from "#api/workload/oaas/calls/workflows.ts";
+import type { OpenWaits } from "#api/workload/oaas/calls/workflows.ts";
 import type { RecordWriter } from "#workloads/core/grid/moves/index.ts";
 
 import type { InvocationCommand, InvocationOutcome } from "./commands.ts";
@@ -20,14 +20,14 @@ const EMPTY: Inbox = { notices: 0, marks: 0, askAtMs: 0 };
 /** Marks the starts, and returns the new inbox. A deadline that is stored never moves. */
 export function markStarts(
   { id, call }: StoredCall,
-  starts: readonly WaitStart[],
+  { starts, revision }: OpenWaits,
   writer: RecordWriter,
   nowMs: number,
 ): Inbox {
   const { inbox = EMPTY } = call;
   let { marks } = inbox;
   for (const start of starts) {
-    const mark = renderStart(start, nowMs);
+    const mark = renderStart(start, revision, nowMs);
     const isNew = !hasStep(writer, id, mark.name);
     if (isNew ? marks >= MARKS_MAX.start : start.kind !== "call") continue;
     putMark(id, call.slot, mark, writer);

@@ -295,8 +295,8 @@ function mark(
 ): InvocationOutcome {
   const { id, open } = command;
   const call = runningDurableCall(writer, command, nowMs);
-  if (call === undefined) return { kind: "superseded" };
-  const inbox = markStarts({ id, call }, open?.starts ?? [], writer, nowMs);
+  if (call === undefined || open === undefined) return { kind: "superseded" };
+  const inbox = markStarts({ id, call }, open, writer, nowMs);
   putInvocation(writer, id, { ...call, inbox });
   return { kind: "done" };
 }

@@ -1,5 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
+import { endMarkOf, INTERRUPTION_MARK, openWaitsOf } from "#api/workload/oaas/calls/marks.ts";
+import type { OpenWaits } from "#api/workload/oaas/calls/workflows.ts";
 import { WAIT_MS_MAX, WORKFLOWS_MAX, type Suspension } from "#api/workload/oaas/calls/workflows.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 
@@ -13,6 +15,7 @@ import {
   formatOfCommand,
   isDue,
   letterIdOf,
+  readSteps,
   RecordLayer,
   runInvocation,
   waitingInvocations,
@@ -45,8 +48,8 @@ class Partition {
   nowMs = 10_000;
   version = 1;
 
-  constructor() {
-    this.begin("a");
+  constructor(details: { readonly seed?: string; readonly owner?: string } = {}) {
+    this.run({ ...accept, ...details, id: "a", workflow: true });
   }
 
   get call() {
@@ -81,6 +84,24 @@ class Partition {
       "done",
     );
     return this;
+  }
+
+  suspendAll(waits: Partial<OpenWaits> = {}): this {
+    const open = {
+      starts: [],
+      revision: "",
+      notices: 0,
+      hasChildren: true,
+      hasAsked: true,
+      ...waits,
+    };
+    const suspension = { ...eve, afterMs: WAIT_MS_MAX };
+    expect(this.run({ kind: "suspend", ...this.attempt, suspension, open })).toBe("done");
+    return this;
+  }
+
+  notify(name = endMarkOf("child"), acceptedAtMs = 10_000): string {
+    return this.run({ kind: "notice", id: "a", acceptedAtMs, name, atMs: this.nowMs });
   }
 
   resume(): this {
@@ -242,4 +263,66 @@ it("only a release that knows call format 2 gets the commands of workflows", () 
   expect(formatOfCommand({ ...plain, id: "a", workflow: false })).toBe(1);
   expect(formatOfCommand({ ...plain, id: "a", workflow: true })).toBe(2);
   expect(formatOfCommand({ kind: "suspend", id: "a", attempt: 1, suspension: eve })).toBe(2);
+});
+
+describe("a workflow of call format 3", () => {
+  const seeded = (): Partition => new Partition({ seed: "seed", owner: "parent" });
+  const cancel = (partition: Partition): string =>
+    partition.run({ kind: "cancel", ...partition.attempt, atMs: partition.call?.atMs ?? 0 });
+
+  it("is due at the first of its deadlines, which are stored once and end with it", () => {
+    const starts = [900, 500].map((afterMs) => ({
+      ...eve,
+      name: `w${afterMs}`,
+      afterMs,
+      isPolled: false,
+    }));
+    const partition = seeded().suspendAll({ starts });
+    expect([partition.pass(499).isDue, partition.pass(1).isDue]).toEqual([false, true]);
+    const waits = () => openWaitsOf(readSteps(partition.records, "a"));
+    partition.resume().suspendAll({ starts });
+    expect(waits().map(({ untilMs }) => untilMs)).toEqual([10_500, 10_900]);
+    expect([cancel(partition), waits()]).toEqual(["done", []]);
+  });
+
+  it("is woken by a notice, also by one that comes before it has suspended", () => {
+    const partition = seeded().suspendAll();
+    expect([partition.notify(undefined, 1), partition.isDue]).toEqual(["superseded", false]);
+    expect([partition.notify(), partition.isDue]).toEqual(["done", true]);
+    partition.resume().notify();
+    expect(partition.suspendAll({ notices: 1 }).pass(100).isDue).toBe(true);
+    expect(partition.resume().suspendAll({ notices: 2 }).pass(5_000).isDue).toBe(false);
+  });
+
+  it("asks its children after a day, whatever wakes it before", () => {
+    const partition = seeded()
+      .suspendAll()
+      .pass(DAY_MS - 1);
+    partition.resume().suspendAll({ hasAsked: false });
+    expect([partition.isDue, partition.pass(1).isDue]).toEqual([false, true]);
+  });
+
+  it("is interrupted once, unlike an older one", () => {
+    const partition = seeded();
+    for (let times = 0; times < 2; times += 1) partition.notify(INTERRUPTION_MARK);
+    expect(partition.call?.inbox?.notices).toBe(1);
+    expect(new Partition().notify(INTERRUPTION_MARK)).toBe("superseded");
+  });
+
+  it.each<[string, (partition: Partition) => string]>([
+    [
+      "result",
+      (one) => one.run({ kind: "end", ...one.attempt, result: { kind: "too-large", bytes: 1 } }),
+    ],
+    ["cancellation", cancel],
+  ])("announces its %s, if its owner has subscribed", (_, end) => {
+    const send = { name: "send 1", afterMs: 0, request: work.request };
+    const isQueued = ["parent", "stranger"].map((owner) => {
+      const partition = seeded();
+      partition.run({ kind: "subscribe", id: "a", owner, send });
+      end(partition);
+      return findPendingCall(partition.records, "later room send 1") !== undefined;
+    });
+    expect(isQueued).toEqual([true, false]);
+  });
 });

@@ -44,7 +44,7 @@ export function suspend(
   const { kind, name, version } = at.suspension;
   const isOrphaned = call.wait?.name === name && call.wait.isOrphaned;
   const askAtMs = open?.hasChildren === true ? nextAskMs(call, open, nowMs) : 0;
-  const inbox = open && { ...markStarts({ id, call }, open.starts, writer, nowMs), askAtMs };
+  const inbox = open && { ...markStarts({ id, call }, open, writer, nowMs), askAtMs };
   const planned = planWait({ ...at.suspension, open }, call.wait, nowMs);
   const wait = { ...planned, untilMs: Math.min(planned.untilMs, askAtMs || Infinity), isOrphaned };
   const hasChanged = kind === "until" && versionOf(call.object) !== version;

@@ -23,6 +23,8 @@ export interface WorkflowBinding extends Sender {
   wait(name: string, when: When | undefined, condition?: Condition): Promise<unknown>;
   /** Resolves to false if the workflow had passed this point before the marker was added. */
   changed(name: string): Promise<boolean>;
+  /** Interrupts the nested call of this promise. */
+  interrupt(child: unknown): Promise<void>;
   /** Ends the call as a dead letter, even if the method catches the error. No retry can help. */
   refuse(message: string): never;
   /** Ends the call, because it has used a part of its object's state. */

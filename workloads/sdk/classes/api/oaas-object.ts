@@ -8,6 +8,7 @@ import { filesOf, type Files } from "./files.ts";
 import type { Later, Sender, SendOptions, When } from "./deferred-effects.ts";
 import { ObjectRef } from "./object-ref.ts";
 import { readFields, readKeys } from "./proxy-reads.ts";
+import { samePromise } from "./same-promise.ts";
 import { parseEntry, setOf } from "../state/state.ts";
 import type { Step } from "./step.ts";
 import { encodeValue, isPlainObject } from "../state/values.ts";
@@ -396,12 +397,12 @@ export class ObjectProxy {
    * other, `CALL_CYCLE` for a call back into its own chain, and `LIMIT_EXCEEDED` if the call has
    * exceeded a limit, such as that of one write.
    */
-  async invoke(name: string, payload?: unknown, ...ignored: []): Promise<unknown> {
+  invoke(name: string, payload?: unknown, ...ignored: []): Promise<unknown> {
     for (const option of otherKeys(ignored.at(0), [])) {
       const why = "it takes only the argument, and takes effect once for each call of its caller";
       this.#world.warn(`the nested call of ${name} ignores ${option}: ${why}`, this.ref);
     }
-    return await this.#world.invoke(this.ref, name, payload);
+    return samePromise(() => this.#world.invoke(this.ref, name, payload));
   }
 
   /**

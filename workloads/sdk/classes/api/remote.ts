@@ -6,6 +6,7 @@ import { runningBinding } from "./binding.ts";
 import type { SendOptions, When } from "./deferred-effects.ts";
 import { ObjectProxy } from "./oaas-object.ts";
 import { ObjectRef } from "./object-ref.ts";
+import { samePromise } from "./same-promise.ts";
 
 /**
  * The methods of class `T` as another method calls them: each takes the method's argument, and
@@ -49,8 +50,8 @@ export function remote<T = Untyped>(
 ): Calls<T> {
   const ref = refOf(address);
   const proxy = methodsBy((method) => {
-    const call = async (argument: unknown, ...ignored: []): Promise<unknown> =>
-      await objectProxy(ref, "remote").invoke(method, argument, ...ignored);
+    const call = (argument: unknown, ...ignored: []): Promise<unknown> =>
+      samePromise(() => objectProxy(ref, "remote").invoke(method, argument, ...ignored));
     methods.set(call, { ref, method });
     return call;
   });

@@ -1,4 +1,5 @@
-// The two ways in which a workflow waits.
+// The two ways in which a workflow waits, and the interruption of a child.
+import { Interrupted } from "../errors.ts";
 import { runningBinding, type WorkflowBinding } from "./binding.ts";
 import type { When } from "./deferred-effects.ts";
 import { remoteMethodOf } from "./remote.ts";
@@ -17,8 +18,9 @@ export interface UntilOptions<Argument> {
  * Suspends a workflow until a time that is at most a year away. The time is stored once, so neither
  * a restart nor a deploy moves it. `name` must differ from all other steps and waits of the call.
  *
- * The call fails if its method is not a workflow, or if a step, a nested call or another wait has
- * not ended. Rejects with {@link OaaSError} for an invalid time.
+ * It combines with steps, nested calls and other waits in `Promise.race`, `all` and `any`. The call
+ * fails if its method is not a workflow, or if the wait is inside a step. Rejects with
+ * {@link OaaSError} for an invalid time, and with {@link Interrupted}.
  *
  * @example
  * ```ts
@@ -40,8 +42,9 @@ export interface UntilOptions<Argument> {
  * }
  * ```
  */
-export async function sleep(name: string, when: When): Promise<void> {
-  await workflowOf("sleep").wait(name, when);
+export function sleep(name: string, when: When): Promise<void> {
+  const wait = async (): Promise<void> => void (await workflowOf("sleep").wait(name, when));
+  return awaitableLater(wait());
 }
 
 /**
@@ -77,11 +80,58 @@ export async function sleep(name: string, when: When): Promise<void> {
  * }
  * ```
  */
-export async function until<Argument, Result>(
+export function until<Argument, Result>(
   name: string,
   method: (argument: Argument) => Promise<Result>,
   options: UntilOptions<NoInfer<Argument>> = {},
 ): Promise<Exclude<Result, false | null | undefined> | undefined> {
+  const value = awaitableLater(awaitCondition(name, method, options));
+  return value as Promise<Exclude<Result, false | null | undefined> | undefined>;
+}
+
+/**
+ * Interrupts a child workflow, and resolves when that request is stored. `child` is the very promise
+ * that its call has returned. It still settles with the child's real outcome: {@link Interrupted},
+ * or whatever the child returns or throws instead. A call that has ended or is no workflow is not
+ * affected. The workflow fails for any other promise.
+ *
+ * @example
+ * ```ts
+ * import { interrupt, method, OaaSObject, remote, sleep } from "oaas";
+ *
+ * interface Courier {
+ *   deliver(): string;
+ * }
+ *
+ * export default class Order extends OaaSObject {
+ *   @method({ workflow: true })
+ *   async ship() {
+ *     const delivery = remote<Courier>("shop.Courier", this.ref.id).deliver();
+ *     await Promise.race([delivery, sleep("deadline", { after: 86_400_000 })]);
+ *     await interrupt(delivery);
+ *     return await delivery;
+ *   }
+ * }
+ * ```
+ */
+export async function interrupt(child: Promise<unknown>): Promise<void> {
+  await workflowOf("interrupt").interrupt(child);
+}
+
+/** An interruption rejects all open waits, also those that the method has yet to await. */
+function awaitableLater<T>(wait: Promise<T>): Promise<T> {
+  const result = wait.catch((cause: unknown) => {
+    if (cause instanceof Interrupted) result.catch(() => undefined);
+    throw cause;
+  });
+  return result;
+}
+
+async function awaitCondition(
+  name: string,
+  method: object,
+  options: UntilOptions<unknown>,
+): Promise<unknown> {
   const workflow = workflowOf("until");
   const { argument, after, at, ...rest } = options;
   const [unknown] = Object.keys(rest);
@@ -95,8 +145,7 @@ export async function until<Argument, Result>(
     return workflow.refuse("until takes a readonly method of remote(this.ref), without calling it");
   }
   const when = after === undefined ? (at === undefined ? undefined : { at }) : { after };
-  const value = await workflow.wait(name, when, { ...target, argument });
-  return value as Exclude<Result, false | null | undefined> | undefined;
+  return await workflow.wait(name, when, { ...target, argument });
 }
 
 /** The running workflow. Throws in any other method; `user` names the asking function. */

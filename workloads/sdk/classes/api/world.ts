@@ -2,6 +2,8 @@
 // in the cluster, and TestWorld in tests.
 import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import type { KeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
+import type { NamedRecord } from "#api/workload/oaas/calls/marks.ts";
+import type { News, Suspension } from "#api/workload/oaas/calls/workflows.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import type { ChunkBatch } from "#workloads/core/grid/streams/index.ts";
 
@@ -105,6 +107,26 @@ export interface World {
   warn(message: string, ref: ObjectRef): void;
 }
 
+/** The timeout of a running step. */
+export interface StepTimer {
+  readonly ms: number;
+  readonly expire: () => void;
+}
+
+/** The long poll of a workflow whose attempt goes on while it waits. */
+export interface NewsPoll {
+  readonly waiting: Suspension;
+  /** The running steps, if all of them await children. Virtual time may then pass. */
+  readonly blocked: readonly StepTimer[];
+  readonly signal: AbortSignal;
+}
+
+/** The answer to a {@link NewsPoll}, with at least the marks that are new. */
+export interface PolledNews extends News {
+  readonly marks: readonly NamedRecord[];
+  readonly isCancelled: boolean;
+}
+
 /** The further operations that the host needs for the object whose method it runs. */
 export interface HostWorld extends World {
   /** The namespace of the class. */
@@ -144,6 +166,10 @@ export interface HostWorld extends World {
    * inspected.
    */
   reportOpen?(ref: ObjectRef, callId: string, open: readonly OpenStep[]): Promise<void>;
+  /** Marks the starts of waits, or else resolves when one may be over. Absent without workflows. */
+  awaitNews?(ref: ObjectRef, callId: string, poll: NewsPoll): Promise<PolledNews>;
+  /** Replaces the real time for which an idle workflow goes on before it suspends. */
+  readonly patienceMs?: number;
   /** Stores the refusal of a call as the result of its key. */
   seal(
     ref: ObjectRef,

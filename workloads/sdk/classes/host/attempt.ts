@@ -23,7 +23,8 @@ import { Steps } from "./steps/steps.ts";
 import { readYield, recordYield } from "./steps/yields.ts";
 import { acceptedInput } from "./workflow/accepted-input.ts";
 import { CodeChanged } from "./workflow/mismatch.ts";
-import { Suspended, Workflow, type CheckCondition } from "./workflow/workflow.ts";
+import { Suspended } from "./workflow/wait-rules.ts";
+import { Workflow, type CheckCondition } from "./workflow/workflow.ts";
 
 /** The most unreached steps that a report names. */
 const UNREACHED_MAX = 10;
@@ -66,8 +67,11 @@ export class Attempt {
   get step(): Step {
     const steps = this.#steps;
     if (steps === undefined) return refusingStep(this.#what.name);
-    return ((name, body, options) =>
-      this.#request(() => steps.step(name, this.#withEmit(body), options))) as Step;
+    return ((name, body, options) => {
+      const emitting = this.#withEmit(body);
+      const run = this.workflow?.concurrent?.interruption.signalled(name, emitting) ?? emitting;
+      return this.#request(() => steps.step(name, run, options));
+    }) as Step;
   }
 
   /** Gives a step the `emit` that keeps to it, whatever code calls it. */
@@ -247,6 +251,7 @@ export class Attempt {
     if (this.#emitter !== undefined) await this.#emitter.flush();
     stopWatching?.();
     this.#steps?.close();
+    this.workflow?.concurrent?.close();
     if (run.abandonment !== undefined) {
       const { error } = run.abandonment;
       run.abort(error);
@@ -290,7 +295,7 @@ export class Attempt {
   }
 
   #request<T>(start: () => Promise<T>): Promise<T> {
-    return shielded(this.workflow?.request(start) ?? start());
+    return this.workflow?.waits.request(start) ?? shielded(start());
   }
 
   async #effect<T>(name: string, request: () => Promise<T>): Promise<T> {
@@ -304,11 +309,12 @@ export class Attempt {
 
   async #settle(thrown: Thrown | undefined): Promise<void> {
     const steps = this.#steps;
+    const isRetried = steps !== undefined && thrown !== undefined && !isFinalError(thrown.error);
+    await this.workflow?.concurrent?.end(isRetried);
     await steps?.drain();
     steps?.replay.checkEnd(thrown);
     // The choices of a replay that ends parked may be wrong for the code that will free it.
     if (!(this.run.abandonment?.error instanceof CodeChanged)) await steps?.journal.flush();
-    const isRetried = steps !== undefined && thrown !== undefined && !isFinalError(thrown.error);
     await this.#nested.settle(thrown, isRetried).finally(() => this.#recordYield());
     if (!isRetried || this.run.abandonment !== undefined) return;
     const holds = this.#what.call.terms?.holds === true;

@@ -64,7 +64,7 @@ import type { Upload, UploadWish } from "../api/upload.ts";
 import { isPlainObject } from "../state/values.ts";
 import { Warnings } from "./warnings.ts";
 import { reportStored } from "./workflow/stored-calls.ts";
-import type { AnswerKind, StoredRecord } from "../api/world.ts";
+import type { AnswerKind, NewsPoll, PolledNews, StoredRecord } from "../api/world.ts";
 import type { HostWorld, LogLevel, Queueing, ReadOptions, Sealed } from "../api/world.ts";
 
 const CALL_MS = 30_000;
@@ -225,6 +225,21 @@ export class GridWorld implements HostWorld {
     while (!(await withRetries(poll)).cancelled) await delay(PAUSE.maxMs, undefined, { signal });
   }
 
+  async awaitNews(
+    ref: ObjectRef,
+    callId: string,
+    { waiting, signal }: NewsPoll,
+  ): Promise<PolledNews> {
+    const awaitNews = JSON.stringify(waiting);
+    const request = create(ListStepsRequestSchema, { ...callScope(ref, callId), awaitNews });
+    const options = { headers: handedOn(), timeoutMs: CANCEL_POLL_MS + CALL_MS, signal };
+    const { steps, nowMs, notices, cancelled } = await withRetries(() => {
+      signal.throwIfAborted();
+      return this.#steps.listSteps(request, options).catch(throwAsObjectError);
+    });
+    return { marks: steps, nowMs: Number(nowMs), notices, isCancelled: cancelled };
+  }
+
   async reportOpen(ref: ObjectRef, callId: string, open: readonly OpenStep[]): Promise<void> {
     const progress = JSON.stringify({ open });
     const request = create(ListStepsRequestSchema, { ...callScope(ref, callId), progress });
@@ -382,7 +397,8 @@ export class GridWorld implements HostWorld {
         }
         if (isHeldBack(cause) && !(SEAL_HEADER in more)) throw cause;
         if (cause.details.crash !== undefined) noteDelay(signal);
-        if (cause.details.runningInvocation !== undefined) reportStored();
+        const { runningInvocation, announcesEnd } = cause.details;
+        const due = runningInvocation === undefined ? undefined : reportStored(announcesEnd);
         const outcome = outcomeOf(cause);
         // A released member refuses the retry of a call whose argument has another order.
         mayHaveRun ||= cause.code === "KEY_REUSED" && aliases.derived !== undefined;
@@ -392,9 +408,9 @@ export class GridWorld implements HostWorld {
         }
         const isRepeated = outcome === "passing" || outcome === "overloaded";
         const pauseMs = backoffMs(PAUSE, attempt);
-        if (!isRepeated || performance.now() + pauseMs > endMs) throw cause;
+        if (!isRepeated || (!due && performance.now() + pauseMs > endMs)) throw cause;
         mayHaveRun ||= outcome === "passing" && !isNotDone(cause.code);
-        await delay(pauseMs);
+        await (due ?? delay(pauseMs));
       }
     }
   }

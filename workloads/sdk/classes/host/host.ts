@@ -44,7 +44,8 @@ import { runUnsynced } from "./unsynced.ts";
 import { withWatchHeaders } from "./watch-headers.ts";
 import { checkWorldOf } from "./workflow/check.ts";
 import { Replayed } from "./workflow/replay.ts";
-import { Suspended, type CheckCondition } from "./workflow/workflow.ts";
+import { Suspended } from "./workflow/wait-rules.ts";
+import type { CheckCondition } from "./workflow/workflow.ts";
 import type { HostWorld } from "../api/world.ts";
 
 export type { ObjectClass } from "./method-call.ts";

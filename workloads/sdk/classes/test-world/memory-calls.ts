@@ -3,6 +3,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 
 import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/function-spec.funcs.ts";
+import { endMarkOf, INTERRUPTION_MARK } from "#api/workload/oaas/calls/marks.ts";
 import { WORKFLOWS_MAX } from "#api/workload/oaas/calls/workflows.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
@@ -12,9 +13,11 @@ import { GrpcFailure, lockConflict } from "#workloads/platform/grpc/index.ts";
 
 import { isLockConflict, isUndecided } from "../../errors.ts";
 import type { Answer } from "../../serve.ts";
-import type { Sealed } from "../api/world.ts";
+import type { NewsPoll, PolledNews, Sealed } from "../api/world.ts";
+import { reportStored } from "../host/workflow/stored-calls.ts";
 import { MemoryClock } from "./memory-clock.ts";
 import type { MemoryDurableCall } from "./memory-durable.ts";
+import type { MemoryInbox } from "./memory-inbox.ts";
 import { MemoryWorkflows } from "./memory-workflows.ts";
 
 /** How a call has ended for one caller. */
@@ -50,7 +53,8 @@ export class WaitTimeout extends GrpcFailure {
 /** A running method. `turn` is its own, or that of the nearest method above it that has one. */
 interface Run {
   readonly turn: Parent | undefined;
-  readonly isWorkflow: boolean;
+  /** Present for a workflow. */
+  readonly inbox: MemoryInbox | undefined;
   /** The number of its nested calls that have no outcome yet. */
   waits: number;
 }
@@ -68,6 +72,8 @@ interface Call extends CallRequest {
   readonly age: string;
   /** Set when a run gives way after effects. */
   hasEffects: boolean;
+  /** The workflow to which the call announces its end. Set when that is told {@link GOES_ON}. */
+  subscriber?: MemoryInbox;
 }
 
 /** The calls of one object. */
@@ -82,6 +88,9 @@ interface Place {
   readonly holders: Set<Call>;
   running?: { readonly call: Call; readonly turn: string } | undefined;
 }
+
+/** The answer to a workflow whose durable call or child workflow has not ended at once. */
+const GOES_ON: Outcome = { error: new Error("the call goes on") };
 
 const current = new AsyncLocalStorage<Run>();
 
@@ -124,7 +133,35 @@ export class MemoryCalls {
     });
     if (from === undefined) await this.clock.until(() => isOver);
     else this.clock.changed();
-    return await ended;
+    const outcome = await ended;
+    if (outcome !== GOES_ON) return outcome;
+    await reportStored(true);
+    return await this.call(request);
+  }
+
+  /** Serves the poll of the running workflow. */
+  async awaitNews(object: string, poll: NewsPoll): Promise<PolledNews> {
+    const run = current.getStore();
+    if (run?.inbox === undefined) throw new Error("only a running workflow awaits news");
+    const { inbox } = run;
+    await new Promise<void>((resolve) => {
+      run.waits += poll.blocked.length;
+      this.workflows.poll(object, inbox, poll, () => {
+        run.waits -= poll.blocked.length;
+        resolve();
+      });
+      this.clock.changed();
+    });
+    return { ...inbox.news, marks: inbox.marks, isCancelled: false };
+  }
+
+  /** Interrupts the pending workflows of an object, or the one with this key. Returns how many. */
+  interrupt(object: string, key?: string): number {
+    const calls = [...this.#placeOf(object).pending.values()].filter(
+      ({ id, durable }) => durable?.isWorkflow === true && id === (key ?? id),
+    );
+    for (const { durable } of calls) durable?.inbox.notify(INTERRUPTION_MARK);
+    return calls.length;
   }
 
   /** Makes the call of a send or an alarm, which waits without a limit. */
@@ -183,13 +220,20 @@ export class MemoryCalls {
 
   /**
    * Sets the deadline of a waiting caller. The test waits for a durable call without one, as
-   * `oaas/client` does, and a workflow waits for every call without one.
+   * `oaas/client` does, and a workflow gets a notice instead.
    */
   #limitWait(call: Call, caller: Caller): void {
     const { at, durable, method, object } = call;
     const isWaiting = (): boolean =>
       durable === undefined ? at.line.find(call.id) === call : caller.from !== undefined;
-    if (!isWaiting() || caller.from?.isWorkflow === true) return;
+    const inbox = caller.from?.inbox;
+    if (inbox !== undefined && durable !== undefined) {
+      this.clock.set(caller, 0, () => {
+        call.subscriber = inbox;
+        this.#answer(call, caller, GOES_ON);
+      });
+    }
+    if (!isWaiting() || inbox !== undefined) return;
     this.clock.set(caller, DEFAULT_FUNCTION_TIMEOUT_MS, () => {
       if (!isWaiting()) return;
       const holder = holderOf(at) ?? at.running?.call;
@@ -225,14 +269,16 @@ export class MemoryCalls {
   }
 
   #run(call: Call, turn: Parent | undefined): void {
-    const run = { turn, isWorkflow: call.durable?.isWorkflow === true, waits: 0 };
+    const inbox = call.durable?.isWorkflow === true ? call.durable.inbox : undefined;
+    const run = { turn, inbox, waits: 0 };
     const onOutcome = (outcome: Outcome): void => {
       this.#runs.delete(run);
       if (call.takesTurn && turn !== undefined) this.#endTurn(call, turn.turn, outcome);
-      else if (run.isWorkflow) this.#endAttempt(call, outcome);
+      else if (inbox !== undefined) this.#endAttempt(call, inbox, outcome);
       else this.#endWithResult(call, outcome);
       this.clock.changed();
     };
+    if (inbox !== undefined) inbox.onNotice = undefined;
     this.#runs.add(run);
     current
       .run(run, () => Promise.resolve().then(call.run))
@@ -243,7 +289,7 @@ export class MemoryCalls {
   }
 
   /** Suspends a workflow, retries it, or ends it. */
-  #endAttempt(call: Call, outcome: Outcome): void {
+  #endAttempt(call: Call, inbox: MemoryInbox, outcome: Outcome): void {
     const { durable, object } = call;
     const resume = (): void => this.#run(call, undefined);
     const rest = "answer" in outcome ? durable?.restAfter(outcome.answer) : undefined;
@@ -251,11 +297,12 @@ export class MemoryCalls {
     if (rest !== undefined) {
       const text = `${object} was deleted while its workflow ${call.method} waited`;
       const error = new GrpcFailure(GrpcCode.aborted, "CALL_CANCELLED", text);
-      const giveUp = (): void => this.#endWithResult(call, { error });
-      const isWaiting = durable?.isWaiting === true;
-      this.workflows.suspend(object, { ...rest, timer: call, isWaiting, resume, giveUp });
-    } else if (pauseMs !== undefined) this.clock.set(call, pauseMs, resume);
-    else this.#endWithResult(call, outcome);
+      const giveUp = durable?.isWaiting ? () => this.#endWithResult(call, { error }) : undefined;
+      this.workflows.suspend(object, { ...rest, timer: call, inbox, resume, giveUp });
+    } else if (pauseMs !== undefined) {
+      this.clock.set(call, pauseMs, resume);
+      inbox.onNotice = (name) => name === INTERRUPTION_MARK && this.clock.set(call, 0, resume);
+    } else this.#endWithResult(call, outcome);
   }
 
   /** Ends a call without a turn. Only a workflow's result is kept under its key. */
@@ -345,6 +392,7 @@ export class MemoryCalls {
     at.line.remove(call);
     this.clock.cancel(call);
     for (const caller of call.callers) this.#answer(call, caller, outcome);
+    call.subscriber?.notify(endMarkOf(call.id));
     this.#advance(at);
   }
 

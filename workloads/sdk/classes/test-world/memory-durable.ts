@@ -9,11 +9,11 @@ import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import { parseAttemptReport, REPORT_HEADER } from "#api/workload/oaas/calls/attempts.ts";
 import { DURABLE_RETRY_MS, type DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
 import type { BegunWait, WorkflowTerms } from "#api/workload/oaas/calls/workflows.ts";
-import { planWait } from "#api/workload/oaas/calls/workflows.ts";
 
 import { FunctionError } from "../../errors.ts";
 import type { Answer } from "../../serve.ts";
 import type { LogLevel } from "../api/world.ts";
+import { MemoryInbox, type Rest } from "./memory-inbox.ts";
 
 const PAUSE = { baseMs: 1_000, maxMs: 300_000 };
 
@@ -22,13 +22,6 @@ export interface DurableRun {
   readonly durable: DurableAttempt;
   readonly isRehearsal: boolean;
   readonly workflow: WorkflowTerms | undefined;
-}
-
-/** When a suspended workflow runs again. */
-export interface Rest {
-  readonly pauseMs: number;
-  /** The version of its object that a condition has seen; undefined for any other wait. */
-  readonly version: number | undefined;
 }
 
 /** The settings and the clock that a durable call gets from its world. */
@@ -48,6 +41,7 @@ export interface DurableHost {
 /** The attempts of one durable call. */
 export class MemoryDurableCall {
   readonly steps = new Map<string, Uint8Array>();
+  readonly inbox: MemoryInbox;
   readonly holds: boolean;
   readonly isWorkflow: boolean;
   readonly #host: DurableHost;
@@ -57,13 +51,14 @@ export class MemoryDurableCall {
   /**
    * The wait of a workflow, on the clock of `passedMs`. Set by a suspension, unset by its result.
    */
-  #wait: BegunWait | undefined;
+  #wait: Omit<BegunWait, "sinceMs"> | undefined;
   #runs = 0;
   #failures = 0;
   #isRehearsed = false;
 
   constructor(host: DurableHost) {
     this.#host = host;
+    this.inbox = new MemoryInbox(this.steps, host);
     this.holds = host.holds;
     this.isWorkflow = host.isWorkflow;
     this.#startMs = host.passedMs();
@@ -104,13 +99,11 @@ export class MemoryDurableCall {
   restAfter(answer: Answer): Rest | undefined {
     const suspension = suspensionOf(answer);
     if (suspension === undefined) return undefined;
-    const { passedMs, nowMs } = this.#host;
-    const { kind, atMs, version } = suspension;
-    const afterMs = atMs === 0 ? suspension.afterMs : Math.max(0, atMs - nowMs());
-    this.#wait = planWait({ ...suspension, atMs: 0, afterMs }, this.#wait, passedMs());
+    const { kind, name } = suspension;
+    const rest = this.inbox.restOf(suspension);
+    this.#wait = { kind, name, untilMs: this.#host.passedMs() + rest.pauseMs };
     this.#failures = 0;
-    const pauseMs = Math.max(0, this.#wait.untilMs - passedMs());
-    return { pauseMs, version: kind === "until" ? version : undefined };
+    return rest;
   }
 
   /** Whether the call keeps its object after an attempt has ended with this error. */
@@ -149,7 +142,8 @@ export class MemoryDurableCall {
       ...this.#wait,
       isOver: this.#wait.untilMs <= this.#host.passedMs(),
     };
-    const workflow = this.isWorkflow ? { secret: "test", wait } : undefined;
+    const news = { ...this.inbox.news, mustAsk: false };
+    const workflow = this.isWorkflow ? { secret: "test", wait, news } : undefined;
     return { durable, isRehearsal: !this.#isRehearsed, workflow };
   }
 }

@@ -3,6 +3,8 @@
 import type { Timer } from "#api/oaas/v1alpha1/class-spec.ts";
 import type { DurableCalls } from "#api/oaas/v1alpha1/durable-calls.ts";
 import type { KeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
+import { parseFields } from "#api/workload/oaas/calls/json-fields.ts";
+import { INTERRUPT_FUNCTION } from "#api/workload/oaas/calls/marks.ts";
 import { parseId, type ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import type { ChunkBatch } from "#workloads/core/grid/streams/index.ts";
@@ -22,7 +24,7 @@ import { ObjectProxy } from "../api/oaas-object.ts";
 import { ObjectRef } from "../api/object-ref.ts";
 import { queryIn, type QueryOptions, type QueryPage } from "../api/query.ts";
 import type { Upload, UploadWish } from "../api/upload.ts";
-import type { AnswerKind, StoredRecord } from "../api/world.ts";
+import type { AnswerKind, NewsPoll, PolledNews, StoredRecord } from "../api/world.ts";
 import type { HostWorld, LogLevel, Queueing, ReadOptions, Sealed, World } from "../api/world.ts";
 import type { ObjectClass } from "../host/host.ts";
 import { decodeResponse, encodeRequest, HttpAnswer } from "../host/http.ts";
@@ -97,6 +99,8 @@ export class TestWorld implements HostWorld {
   readonly lines: LoggedLine[] = [];
   /** A test of a faulty workflow must fail before its own timeout. @internal */
   readonly replayPauseMsMax = 2_000;
+  /** @internal */
+  readonly patienceMs = 0;
   readonly #objectIds: ObjectIds;
   readonly #objects = new MemoryObjects();
   readonly #methods: MemoryMethods;
@@ -174,6 +178,23 @@ export class TestWorld implements HostWorld {
    */
   emitted(cls: string, id: string): readonly unknown[] {
     return this.#streams.valuesOf(this.#keyOf(ObjectRef.from(cls, 0, id)));
+  }
+
+  /**
+   * Interrupts the pending workflows of an object, as `oaas calls interrupt` does, and lets them
+   * react. Rejects if there is none, and as `pass` does.
+   */
+  async interrupt(cls: string, id: string): Promise<void> {
+    const object = this.#keyOf(ObjectRef.from(cls, 0, id));
+    if (this.#calls.interrupt(object) === 0) {
+      throw new Error(`${object} has no pending workflow: after a send, await world.pass() first`);
+    }
+    await this.pass();
+  }
+
+  /** @internal */
+  awaitNews(ref: ObjectRef, _callId: string, poll: NewsPoll): Promise<PolledNews> {
+    return this.#calls.awaitNews(this.#keyOf(ref), poll);
   }
 
   /** Runs a query as {@link query} does in a method. */
@@ -375,6 +396,10 @@ export class TestWorld implements HostWorld {
       if (call === undefined) continue;
       const { fn: method, key: id, payload, options = {} } = call;
       const ref = ObjectRef.from(call.ref.class, call.ref.partition, call.ref.object);
+      if (method === INTERRUPT_FUNCTION) {
+        this.#calls.interrupt(this.#keyOf(ref), String(parseFields(String(payload))?.["key"]));
+        continue;
+      }
       const isAlarm = ALARM_OPTION in options;
       const caller = (isAlarm ? classCaller : callerFor)(this.namespace, ref.cls);
       const sent = { ref, method, id, payload, options, caller, isNested: false };

@@ -265,13 +265,11 @@ describe("a mistake in a workflow names its remedy", () => {
       },
     ],
     [
-      "overlaps with a step",
+      'sleep "limit" is inside step "a"',
       function () {
-        return Promise.race([this.step("a", () => 1), nap("limit")]);
+        return this.step("a", () => nap("limit"));
       },
     ],
-    ["overlaps with a step", (self) => Promise.race([nap("limit"), self.note(1)])],
-    ["overlaps with a step", () => Promise.all([nap("one"), nap("two")])],
     ["is used twice in one call", () => nap("nap").then(() => nap("nap"))],
     ["a wait lasts at most a year", () => sleep("long", { after: 400 * DAY })],
     ["at must be a Date or a number", () => sleep("eve", { at: Number.NaN })],

@@ -5,6 +5,7 @@ import { activeTraceParent, inSpan } from "#workloads/platform/tracing/spans.ts"
 
 import { timeoutOf } from "../../api/decorators.ts";
 import type { StepContext, StepOptions } from "../../api/step.ts";
+import type { StepTimer } from "../../api/world.ts";
 import { heldUpMsOf, ownNowMs, startCallTimer } from "../call-timer.ts";
 import { messageOf } from "../error-codec.ts";
 import type { MethodCall } from "../method-call.ts";
@@ -39,6 +40,10 @@ export interface Scope {
   state: "running" | "returned" | "failed";
   /** Stops waiting for the function, and aborts its signal. Set while it runs. */
   stop?: (reason: Error) => void;
+  /** The timeout of the function. Set while it runs. */
+  timer?: StepTimer | undefined;
+  /** Ends the waits for children inside a step that has failed. Set by the first of them. */
+  onFailed?: () => void;
 }
 
 const current = new AsyncLocalStorage<{
@@ -86,6 +91,7 @@ export class Bodies {
       return value;
     } catch (cause: unknown) {
       scope.state = "failed";
+      scope.onFailed?.();
       await Promise.allSettled(scope.open);
       throw cause;
     }
@@ -127,10 +133,12 @@ export class Bodies {
     const { call } = this.#what;
     const ownDueMs = ownNowMs(call) + timeout;
     const dueAtMs = (): number => ownDueMs + heldUpMsOf(call);
-    const stopTimer = startCallTimer(dueAtMs, () => {
+    const expire = (): void => {
       const text = `step ${JSON.stringify(scope.name)} took longer than ${timeout} ms`;
       scope.stop?.(Object.assign(new Error(text), { name: "TimeoutError" }));
-    });
+    };
+    const stopTimer = startCallTimer(dueAtMs, expire);
+    scope.timer = { ms: timeout, expire };
     const resume = this.#run.pause();
     this.#running.add(controller);
     this.#run.signal.addEventListener("abort", halt);
@@ -148,6 +156,7 @@ export class Bodies {
       });
     } finally {
       delete scope.stop;
+      scope.timer = undefined;
       this.#run.signal.removeEventListener("abort", halt);
       this.#running.delete(controller);
       stopTimer();

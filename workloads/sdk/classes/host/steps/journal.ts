@@ -6,6 +6,7 @@ import {
   STEPS_BYTES_MAX,
   STEPS_MAX,
 } from "#api/workload/oaas/calls/durable.ts";
+import { MARK_PREFIX } from "#api/workload/oaas/calls/marks.ts";
 import type { StepRecord } from "#api/workload/oaas/calls/step-records.ts";
 import {
   encodeStepRecord,
@@ -55,7 +56,7 @@ export class Journal {
    * The number of records. This and the next two counters include the records that are being
    * stored.
    */
-  #count: number;
+  #count = 0;
   #resultBytes = 0;
   #bytes = 0;
   #lastNumber = 0;
@@ -76,11 +77,12 @@ export class Journal {
     this.#store = store;
     // Scoped keys and the higher limits both come with call format 2.
     this.#limits = journalLimits(terms?.hasScopedKeys === true);
-    this.#count = stored.size;
     for (const [name, bytes] of stored) {
       const record = parseStepRecord(bytes);
       if (record === undefined) throw needsRollout(`the record of step "${name}" is unreadable`);
       this.#records.set(name, record);
+      if (name.startsWith(MARK_PREFIX)) continue;
+      this.#count += 1;
       this.#bytes += Buffer.byteLength(name) + bytes.length;
       this.#lastNumber = Math.max(this.#lastNumber, record.number ?? 0);
       if (!isResult(record)) continue;

@@ -114,8 +114,9 @@ export class Steps {
     if (id === undefined || durable === undefined) {
       throw needsRollout(`${name} is durable, but the data pod does not know that yet`);
     }
-    const records =
-      durable.attempt === 1 ? new Map<string, Uint8Array>() : await world.listSteps(ref, id);
+    // A workflow can be interrupted before its first attempt.
+    const isBlank = durable.attempt === 1 && !what.call.terms?.workflow?.news?.notices;
+    const records = isBlank ? new Map<string, Uint8Array>() : await world.listSteps(ref, id);
     return new Steps(what, run, nested, { ...durable, id, records });
   }
 
@@ -127,6 +128,21 @@ export class Steps {
   /** The running step that the calling code belongs to. */
   get current(): string | undefined {
     return scopesOf(this.#bodies.scope).find(({ state }) => state === "running")?.name;
+  }
+
+  /** The number of requests that have not settled. */
+  get openCount(): number {
+    return this.#open.size;
+  }
+
+  /** Resolves when the method has got all results that exist now. */
+  delivered(): Promise<void> {
+    return this.#delivery.inOrder(this.journal.lastNumber, Promise.resolve());
+  }
+
+  /** Ends the run, because its call is being cancelled. */
+  cancel(): void {
+    this.#bodies.cancel();
   }
 
   /** Runs or replays a step of the author. Throws for a name that this attempt has used. */
@@ -289,6 +305,7 @@ export class Steps {
       throw cause;
     } finally {
       for (const open of sets) open.delete(request);
+      this.gate?.waits.settled?.();
     }
   }
 
@@ -305,13 +322,14 @@ export class Steps {
     for (const one of slots) this.#taken.add(one);
     for (const scope of scopesOf(around)) scope.inner.push(...slots);
     const replayed = this.#replay(task);
+    this.gate?.waits.ask?.(asked, this.#isAhead && !replayed && !this.replay.isBehind);
     const held = replayed === undefined ? this.replay.admit(task) : undefined;
     const verdict = held && (await held);
     if (verdict === "passed") return false;
     if (verdict === "paired") return await this.#perform(asked, inner);
     const end = await (replayed ?? this.#execute(task));
     this.replay.deliver(task, ("kind" in end ? end : end.record).number);
-    if (replayed === undefined && this.#isAlone(task)) {
+    if (replayed === undefined && this.#isAlone(task, this.gate?.waits.resting)) {
       this.#isAhead = true;
       // A staged result is stored by itself if the method starts nothing in this turn.
       setImmediate(() => void shielded(this.journal.flush() ?? Promise.resolve()));
@@ -324,8 +342,8 @@ export class Steps {
     throw end.error;
   }
 
-  #isAlone({ around }: Task): boolean {
-    return around === undefined && this.#open.size === 1 && this.#run.waits.isEmpty;
+  #isAlone({ around }: Task, resting = 0): boolean {
+    return around === undefined && this.#open.size === 1 + resting && this.#run.waits.isEmpty;
   }
 
   #begin({ slot, label, around }: Pick<Task, "slot" | "label" | "around">, isStep: boolean): void {
@@ -390,16 +408,18 @@ export class Steps {
     this.journal.reach(name);
     this.journal.reserve(name, task.label);
     const startedAtMs = Date.now();
+    const key = task.callee === undefined ? "" : this.#keyOf(name);
     const started = this.#calls.start(task, name, () => {
       const number = this.replay.isBehind ? this.replay.lastDelivered : this.journal.lastNumber;
-      return { ...factsOf(task), number, startedAtMs, key: this.#keyOf(name) };
+      return { ...factsOf(task), number, startedAtMs, key };
     });
     if (started !== undefined) await started.finally(this.#run.pause());
     this.#assertWanted(task.around);
     this.openTasks.add(task, startedAtMs);
     if (task.callee !== undefined) this.#bodies.watchCancel();
     const gate = task.role === "changed" ? undefined : this.gate;
-    const effect = gate?.perform(task, () => task.effect(name)) ?? task.effect(name);
+    const effect =
+      gate?.waits.perform(task, () => task.effect(name), { name, key }) ?? task.effect(name);
     const settled = await effect.then(
       (value): Settled => ({ value }),
       (error: unknown): Settled => ({ error }),

@@ -51,8 +51,25 @@ export interface Task {
 export interface TaskGate {
   /** Ends the call for a mistake that no retry can mend. */
   refuse(message: string): never;
+  readonly waits: TaskRunner;
+}
+
+/** The name of a task's record, and its idempotency key if it is a nested call. */
+export interface TaskNames {
+  readonly name: string;
+  readonly key: string;
+}
+
+/** The part of a workflow that runs its tasks, and so knows when it only waits. */
+export interface TaskRunner {
+  /** The number of open tasks that only wait. */
+  readonly resting?: number;
+  /** Called when the method asks for a task. `isNew` says that no earlier attempt has begun it. */
+  ask?(task: Task, isNew: boolean): void;
   /** Runs the effect of a task. */
-  perform(task: Task, effect: () => Promise<unknown>): Promise<unknown>;
+  perform(task: Task, effect: () => Promise<unknown>, names: TaskNames): Promise<unknown>;
+  /** Called when any request has settled. */
+  settled?(): void;
 }
 
 /** The value or the error of a task. */

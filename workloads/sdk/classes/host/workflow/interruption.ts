@@ -1,0 +1,137 @@
+// Throws the interruption of a workflow into its method, once.
+//
+// A task that may have begun must report its real outcome, so running steps and children are only
+// told. The interruption stays pending until one of them throws it, or until it meets tasks that
+// have certainly done nothing: new steps and calls, or waits. One record then names all affected
+// tasks before any of them throws, so that a crash cannot pass it on to a compensation.
+import { setImmediate } from "node:timers/promises";
+
+import { parseFields, textsOf } from "#api/workload/oaas/calls/json-fields.ts";
+import { INTERRUPTION_MARK } from "#api/workload/oaas/calls/marks.ts";
+
+import { Interrupted, isOaaSError } from "../../errors.ts";
+import type { StepBody } from "../steps/bodies.ts";
+import type { Journal } from "../steps/journal.ts";
+import { RESERVED_PREFIX } from "../steps/options.ts";
+import type { Inbox } from "./inbox.ts";
+
+const RECORD = `${RESERVED_PREFIX}interrupted`;
+
+/** A step, nested call or wait of the method that has not settled. */
+export interface OpenRequest {
+  readonly slot: string;
+  readonly isWait: boolean;
+  /** The number of outcomes that the method had got when it made the request. */
+  readonly epoch: number;
+  /** True for a new step or call that throws the pending interruption instead of running. */
+  readonly isRefused: boolean;
+  /** Passes the interruption on. Set when a child is stored, or a step takes its signal. */
+  tell?: (() => Promise<void> | void) | undefined;
+}
+
+/** The slots of the tasks that throw the interruption, and of those that are told of it. */
+interface Decision {
+  readonly thrown: readonly string[];
+  readonly told: readonly string[];
+}
+
+/** The interruption as one attempt sees it. */
+export class Interruption {
+  /** The open requests by slot. The owner adds and removes them. */
+  readonly requests = new Map<string, OpenRequest>();
+  readonly #journal: Journal;
+  readonly #inbox: Inbox;
+  /** Read from the record, or set by `decide`. It never changes. */
+  #decision: Decision | undefined;
+  /** The write of the decision, if this attempt makes it. */
+  #deciding: Promise<void> | undefined;
+
+  constructor(journal: Journal, inbox: Inbox) {
+    this.#journal = journal;
+    this.#inbox = inbox;
+    const fields = parseFields(journal.get(RECORD)?.json);
+    this.#decision = fields && { thrown: textsOf(fields["thrown"]), told: textsOf(fields["told"]) };
+  }
+
+  /** When the workflow was interrupted; undefined unless that has yet to be thrown. */
+  get pendingSinceMs(): number | undefined {
+    return this.#decision === undefined ? this.#inbox.mark(INTERRUPTION_MARK)?.atMs : undefined;
+  }
+
+  /**
+   * Whether the method awaits one of its open waits. Those that are older than a child may have
+   * lost a race, and would then swallow the interruption.
+   */
+  get isAtWait(): boolean {
+    const requests = [...this.requests.values()];
+    const newest = Math.max(...requests.map(({ epoch }) => epoch));
+    return requests.some(({ isWait, epoch }) => isWait && epoch === newest);
+  }
+
+  /** Whether this task must call `throw` instead of going on. */
+  hits(slot: string): boolean {
+    return this.#decision?.thrown.includes(slot) ?? this.requests.get(slot)?.isRefused === true;
+  }
+
+  /** Whether this step or child must be told. */
+  reaches(slot: string): boolean {
+    return this.#decision?.told.includes(slot) ?? this.pendingSinceMs !== undefined;
+  }
+
+  async throw(cause?: unknown): Promise<never> {
+    await this.decide();
+    throw cause instanceof Interrupted ? cause : new Interrupted();
+  }
+
+  /** Tells the running steps and stored children. */
+  async tell(): Promise<void> {
+    const reached = [...this.requests.values()].filter(({ slot }) => this.reaches(slot));
+    await Promise.all(reached.map(async ({ tell }) => await tell?.()));
+  }
+
+  /** Ends a pending interruption at the open requests. Resolves when they may throw it. */
+  async decide(): Promise<void> {
+    if (this.pendingSinceMs !== undefined) this.#deciding ??= this.#record();
+    await this.#deciding;
+  }
+
+  /** Adds the interruption to a step's signal. If the step then fails, it is not retried. */
+  signalled(name: string, body: StepBody): StepBody {
+    return async (key, context) => {
+      let own: { readonly interrupted: AbortSignal; readonly signal: AbortSignal } | undefined;
+      const take = (): AbortSignal => (own ??= this.#signalsOf(name, context.signal)).signal;
+      try {
+        return await body(key, {
+          get signal() {
+            return take();
+          },
+        });
+      } catch (cause: unknown) {
+        const isOwnError = isOaaSError(cause) && !(cause instanceof Interrupted);
+        if (own?.interrupted.aborted !== true || isOwnError || context.signal.aborted) throw cause;
+        return await this.throw(cause);
+      }
+    };
+  }
+
+  #signalsOf(name: string, given: AbortSignal) {
+    const controller = new AbortController();
+    const tell = (): void => controller.abort(new Interrupted());
+    const request = this.requests.get(name);
+    if (request !== undefined) request.tell = tell;
+    if (this.reaches(name)) tell();
+    return { interrupted: controller.signal, signal: AbortSignal.any([given, controller.signal]) };
+  }
+
+  async #record(): Promise<void> {
+    // The other tasks of a Promise.all are requested meanwhile.
+    await setImmediate();
+    const slotsOf = (throws: boolean): readonly string[] =>
+      [...this.requests.values()]
+        .filter(({ isWait, isRefused }) => (isWait || isRefused) === throws)
+        .map(({ slot }) => slot);
+    this.#decision = { thrown: slotsOf(true), told: slotsOf(false) };
+    const record = { kind: "started" as const, note: "", json: JSON.stringify(this.#decision) };
+    await Promise.all([this.#journal.add(RECORD, "the interruption", record), this.tell()]);
+  }
+}

@@ -1,0 +1,242 @@
+// Waits, steps and children that a workflow combines, and its interruption.
+import { setTimeout as delay } from "node:timers/promises";
+
+import { describe, expect, it } from "@jest/globals";
+
+import type { Calls, Step } from "../index.ts";
+import {
+  interrupt,
+  Interrupted,
+  OaaSError,
+  OaaSObject,
+  remote,
+  sleep,
+  TestWorld,
+  until,
+} from "../index.ts";
+import { expose } from "../testing/expose.ts";
+
+const DAY = 86_400_000;
+
+class Base extends OaaSObject {
+  declare step: Step;
+  notes: unknown[] = [];
+  note(value: unknown): void {
+    this.notes.push(value);
+  }
+  has(value: unknown): unknown {
+    return this.notes.includes(value) && value;
+  }
+  async nap(days: number): Promise<number> {
+    await sleep("nap", { after: Math.abs(days) * DAY });
+    if (days < 0) throw new OaaSError("failed");
+    await remote<Base>(this.ref).note("awake");
+    return days;
+  }
+  async blocked(): Promise<unknown> {
+    const self = remote<Base>(this.ref);
+    return await until("open", self.has, { argument: "open" }).finally(() => self.note("left"));
+  }
+  async stubborn(): Promise<string> {
+    await nap("first", 1).catch(() => nap("second", 1));
+    return "finished";
+  }
+}
+const workflow = { workflow: true };
+expose(Base, {
+  note: {},
+  has: { readonly: true },
+  nap: workflow,
+  blocked: workflow,
+  stubborn: workflow,
+});
+
+type Body = (self: Calls<Base>, step: Step) => Promise<unknown>;
+
+const child = (id: string) => remote<Base>("t.Item", id);
+const nap = (name: string, days: number) => sleep(name, { after: days * DAY }).then(() => name);
+const nameOf = (error: Error): string => error.name;
+
+/** Starts a workflow, which notes the outcome of this body as its last note. */
+async function started(body: Body) {
+  class Item extends Base {
+    async run(): Promise<void> {
+      const self = remote<Base>(this.ref);
+      await self.note(await body(self, this.step.bind(this)).catch(nameOf));
+    }
+  }
+  expose(Item, { run: workflow });
+  const world = new TestWorld({ "t.Item": Item });
+  const item = (id = "root") => world.object("t.Item", id);
+  await item().send("run");
+  const notes = async (id?: string) => (await item(id).get("notes")) ?? [];
+  return { world, item, notes, stop: () => world.interrupt("t.Item", "root") };
+}
+
+describe("a workflow combines", () => {
+  it.each<[string, number, unknown, Body]>([
+    ["sleeps in all", 3, ["a", "b"], () => Promise.all([nap("a", 3), nap("b", 2)])],
+    ["sleeps in a race", 2, "b", () => Promise.race([nap("a", 3), nap("b", 2)])],
+    [
+      "a branch and a deadline",
+      3,
+      "c",
+      () => Promise.race([nap("a", 2).then(() => nap("b", 2)), nap("c", 3)]),
+    ],
+    ["children in a race", 2, 2, () => Promise.race([child("a").blocked(), child("b").nap(2)])],
+    ["children in any", 2, 2, () => Promise.any([child("a").nap(-1), child("b").nap(2)])],
+    [
+      "a failing child and its sibling",
+      1,
+      "OaaSError",
+      () => Promise.all([child("a").blocked(), child("b").nap(-1)]),
+    ],
+    ["a child and its deadline", 1, "a", () => Promise.race([child("a").nap(2), nap("a", 1)])],
+    [
+      "a step and a lost sleep",
+      2,
+      "b",
+      (_, step) =>
+        Promise.race([step("s", () => delay(5)), nap("a", 1)]).then((won) => won ?? nap("b", 2)),
+    ],
+    [
+      "a child with a later sleep and signal",
+      1,
+      "open",
+      async (self) => {
+        const result = child("a").blocked();
+        await self.has("nothing").then(() => nap("pause", 1));
+        await child("a").note("open");
+        return await result;
+      },
+    ],
+    [
+      "a child and the timeout of its step",
+      1 / 128,
+      "TimeoutError",
+      (_, step) => step("s", () => child("a").blocked(), { timeout: DAY / 128, attempts: 1 }),
+    ],
+    [
+      "a step and the child in it",
+      1 / 256,
+      1 / 256,
+      (_, step) => step("s", () => child("a").nap(1 / 256), { timeout: DAY / 128 }),
+    ],
+    [
+      "a step that keeps failing and a deadline",
+      1 / 48,
+      "a",
+      (_, step) => {
+        const failing = step("s", () => Promise.reject(new Error("down")), {
+          attempts: 50,
+          delay: DAY / 480,
+        });
+        return Promise.race([failing, nap("a", 1 / 48)]);
+      },
+    ],
+  ])("%s", async (_, days, outcome, body) => {
+    const { world, notes } = await started(body);
+    await world.pass(days * DAY - 1);
+    expect(await notes()).toEqual([]);
+    await world.pass(1);
+    expect(await notes()).toEqual([outcome]);
+  });
+
+  it("two conditions, and leaves its children running", async () => {
+    const { world, item, notes } = await started((self) => {
+      const approvers = ["anna", "ben"].map((name) => until(name, self.has, { argument: name }));
+      return Promise.race([...approvers, child("a").nap(2)]);
+    });
+    await world.pass(DAY).then(() => item().invoke("note", "ben"));
+    await world.pass(DAY);
+    expect([await notes(), await notes("a")]).toEqual([["ben", "ben"], ["awake"]]);
+  });
+
+  it("events by their time, although one attempt finds them all", async () => {
+    let isDown = true;
+    const { world, notes } = await started(async (_, step) => {
+      const order: unknown[] = [];
+      const events = [child("a").nap(0.3), nap("sleep", 0.2), child("b").nap(0.1)];
+      const flaky = () => (isDown ? Promise.reject(new Error("down")) : "step");
+      const last = nap("start", 0.01).then(() => step("s", flaky, { attempts: 2, delay: DAY / 2 }));
+      await Promise.all([last, ...events].map(async (one) => order.push(await one)));
+      return order;
+    });
+    await world.pass(DAY / 4);
+    isDown = false;
+    await world.pass(DAY);
+    expect(await notes()).toEqual([[0.1, "sleep", 0.3, "step"]]);
+  });
+});
+
+describe("an interruption", () => {
+  it("is thrown by all open waits, and spares the compensation", async () => {
+    const { world, notes, stop } = await started(async (self) => {
+      const later = sleep("later", { after: 9 * DAY });
+      const error = await until("never", self.has).catch((cause: unknown) => cause);
+      return [error instanceof Interrupted, await nap("undo", 1), await later.catch(nameOf)];
+    });
+    await world.pass().then(stop).then(stop);
+    await world.pass(DAY);
+    expect(await notes()).toEqual([[true, "undo", "Interrupted"]]);
+  });
+
+  it("reaches an awaited child, which cleans up once", async () => {
+    const { world, notes, stop } = await started(() => child("a").blocked());
+    await world.pass().then(stop);
+    expect([await notes(), await notes("a")]).toEqual([["Interrupted"], ["left"]]);
+  });
+
+  it("leaves a child its outcome, passes a lost wait, and stops the next calls", async () => {
+    const { world, notes, stop } = await started(async (self, step) => {
+      await Promise.race([step("quick", () => 1), nap("lost", 9)]);
+      const outcome = await child("a").stubborn();
+      return [outcome, ...(await Promise.all([1, 2].map((one) => self.note(one).catch(nameOf))))];
+    });
+    await world.pass().then(stop);
+    await world.pass(DAY);
+    expect(await notes()).toEqual([["finished", "Interrupted", "Interrupted"]]);
+  });
+
+  it("aborts the signal of a running step, which is not retried", async () => {
+    let runs = 0;
+    const { world, notes, stop } = await started((_, step) =>
+      step("long", async (_key, { signal }) => {
+        runs += 1;
+        void stop();
+        await delay(60_000, undefined, { signal });
+      }),
+    );
+    await world.pass(DAY);
+    expect([await notes(), runs]).toEqual([["Interrupted"], 1]);
+  });
+
+  it("refuses neither a step that may have run, nor the refund after a failure", async () => {
+    let runs = 0;
+    const charge = () =>
+      Promise.reject((runs += 1) === 1 ? new Error("lost") : new OaaSError("no"));
+    const { world, notes, stop } = await started(async (self, step) => {
+      await step("charge", charge, { attempts: 2 }).catch((error: Error) =>
+        self.note(error.message),
+      );
+      return await nap("next", 1);
+    });
+    await world.pass().then(stop);
+    expect(await notes()).toEqual(["no", "Interrupted"]);
+  });
+
+  it("of a child is asked for by its promise, even before it is stored", async () => {
+    const { world, notes } = await started(async () => {
+      const children = [child("a").blocked(), child("b").stubborn(), child("c").has(1)];
+      await Promise.all(children.map(interrupt));
+      return await Promise.all(children.map((one) => one.catch(nameOf)));
+    });
+    await world.pass(DAY);
+    expect(await notes()).toEqual([["Interrupted", "finished", false]]);
+  });
+
+  it("of any other promise names the remedy", async () => {
+    const { world } = await started(() => interrupt(child("a").blocked().then(String)));
+    await expect(world.pass()).rejects.toThrow("takes the promise that a nested call has returned");
+  });
+});
