@@ -1,5 +1,6 @@
 import { expect, it } from "@jest/globals";
 
+import { INTERRUPTION_MARK, startMarkOf } from "#api/workload/oaas/calls/marks.ts";
 import { encodeStepRecord, type StepRecord } from "#api/workload/oaas/calls/step-records.ts";
 
 import { errorOf, stepsOf } from "./describe-steps.ts";
@@ -55,6 +56,15 @@ it("marks a skipped step, and hides the mark and the starts of both call formats
   expect(steps).toMatchObject([
     { name: "audit", skipped: true },
     { name: "engine.start", skipped: false },
+  ]);
+});
+
+it("hides starts and marks in a dead letter that has kept only the names", () => {
+  const call = `$${"a".repeat(22)}.1.1`;
+  const names = ["charge", call, startMarkOf(call), INTERRUPTION_MARK, "$input"];
+  expect(stepsOf(names.map((name) => ({ name })))).toMatchObject([
+    { name: "charge" },
+    { name: call },
   ]);
 });
 

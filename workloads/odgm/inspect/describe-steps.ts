@@ -20,8 +20,10 @@ const RESULT_BYTES_MAX = 1_024;
 const NAME_BYTES_MAX = 512;
 /** The records that tell how a task has ended. The others are the SDK's bookkeeping. */
 const SHOWN_KINDS: readonly StepKind[] = ["value", "refused", "failed", "handled", "tried"];
-/** Starts and marks. A dead letter can lose their kind, and format 2 stores them as values. */
-const START_NAME = /^\$([>@]|.*\.start$)/s;
+/** The start of a stored call, which call format 2 records as a value. */
+const OLD_START_NAME = /^\$.*\.start$/;
+/** A name of the SDK that is not that of a nested call or a send. */
+const BOOKKEEPING_NAME = /^\$(?![\w-]{22}(\.\d+)+$)/;
 
 /** A failure, with the runner's report of its attempt if that was stored. */
 export interface ReportedFailure extends LastFailure {
@@ -60,8 +62,7 @@ export function stepsOf(kept: readonly KeptStep[]): StoredCallStep[] {
   const skipped = new Set(parsed.map(({ record }) => record?.skips));
   return parsed
     .filter(({ record }) => record?.kind !== "failed" || !caught.has(callOf(record, record.number)))
-    .filter(({ record }) => record === undefined || SHOWN_KINDS.includes(record.kind))
-    .filter(({ name }) => !START_NAME.test(name))
+    .filter(({ name, record }) => isShown(name, record))
     .sort((a, b) => (a.record?.number ?? 0) - (b.record?.number ?? 0))
     .map(({ name, result, record }) => {
       const failed = record !== undefined && record.kind !== "value";
@@ -71,6 +72,11 @@ export function stepsOf(kept: readonly KeptStep[]): StoredCallStep[] {
       if (shown !== undefined) step.result = valueOf(shown, RESULT_BYTES_MAX);
       return step;
     });
+}
+
+function isShown(name: string, record: StepRecord | undefined): boolean {
+  if (record === undefined) return !BOOKKEEPING_NAME.test(name);
+  return SHOWN_KINDS.includes(record.kind) && !OLD_START_NAME.test(name);
 }
 
 /** Returns the first bytes of a value, together with its full size. */
