@@ -223,7 +223,7 @@ describe.each([
   });
 
   it("wait while new formats are deferred", async () => {
-    expect(await new Bed(await make(false)).keep([BY_DAY])).toBe(0);
+    expect(await new Bed(await make(1)).keep([BY_DAY])).toBe(0);
   });
 });
 

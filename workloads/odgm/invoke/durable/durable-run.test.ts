@@ -72,7 +72,7 @@ class Partition {
       invocations: {
         reader: this.records,
         run: this.#run,
-        format: new BasicFormat(0, false, undefined),
+        format: new BasicFormat(0, 1),
       },
       fn: create(CollectionFunctionSchema, { name: SEND_FUNCTION, builtin: "Send" }),
       id: ID,
