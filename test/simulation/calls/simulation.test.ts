@@ -8,11 +8,12 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import type { SeedOptions, SeedReport } from "../run/suite.ts";
 import { STORIES } from "./program/stories.ts";
+import { SCRIPT_STORIES } from "./scripts/plans.ts";
 
 const WORKER = join(import.meta.dirname, "../run/worker.ts");
 const MUTANT_HOOK = join(import.meta.dirname, "../../../hack/mutants/hook.mjs");
 const SEEDS = [1, 2, 3, 4, 5, 6];
-/** The stories `workflows`, `indexes` and `crashes` are random, so they need more seeds. */
+/** Random stories need more seeds than written ones. */
 const RANDOM_SEEDS = 20;
 
 let worker: ChildProcess;
@@ -43,7 +44,7 @@ it.each(Object.keys(STORIES))("the story %s keeps the contract", async (story) =
   }
 });
 
-it.each(["workflows", "indexes", "crashes"])(
+it.each(["workflows", "indexes", "crashes", ...SCRIPT_STORIES])(
   "the story %s keeps the contract",
   async (story) => {
     for (let seed = 1; seed <= RANDOM_SEEDS; seed += 1) {

@@ -16,10 +16,19 @@ import { indexPlan } from "./program/index-plan.ts";
 import { FAULT_KINDS, type Plan } from "./program/plan.ts";
 import { shrink } from "./program/shrink.ts";
 import { storyPlan } from "./program/stories.ts";
+import { SCRIPT_STORIES, scriptPlan } from "./scripts/plans.ts";
+import type { ScriptPlan } from "./scripts/script.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
-/** The remainders, modulo 20, of the seeds of each story. They spare the regressions of calls. */
-const SHARES = { workflows: [10, 15], indexes: [2], crashes: [18] };
+/** The remainders, modulo 100, of the seeds of each story. They spare the regressions of calls. */
+const SHARES = {
+  workflows: [10, 15, 30, 35, 50, 55, 70, 75, 90, 95],
+  indexes: [2, 22, 42, 62, 82],
+  crashes: [18, 38, 58, 78, 98],
+  branches: [12, 32, 52, 72, 92],
+  edits: [8, 19, 28, 45, 59, 68, 79, 88, 99],
+  interruptions: [25, 65, 77],
+};
 const products = new Map<string, Product>();
 
 // The order matters: modules keep references to what these two calls replace.
@@ -30,6 +39,7 @@ const { directYear, yearPlan } = await import("./cluster/year.ts");
 const { FlowDirector } = await import("./cluster/workflows.ts");
 const { IndexDirector } = await import("./cluster/indexes.ts");
 const { CrashDirector } = await import("./cluster/crashes.ts");
+const { ScriptDirector } = await import("./scripts/director.ts");
 
 async function productAt(root: string): Promise<Product> {
   const product = products.get(root) ?? (await loadProduct(root));
@@ -86,13 +96,27 @@ async function runCrashes(
   return { seed, violations: history.problems, trace, ...summaryOf(history) };
 }
 
+async function runScript(
+  versions: Versions,
+  plan: ScriptPlan,
+  traceAll: boolean,
+): Promise<SeedReport> {
+  const history = await runPlan(versions, plan, traceAll, (_versions, _plan, fresh) =>
+    new ScriptDirector(versions, plan, fresh, traceAll).direct(),
+  );
+  const trace = traceAll ? [...describePlan(plan), ...history.trace] : [];
+  return { seed: plan.seed, violations: history.problems, trace, ...summaryOf(history) };
+}
+
 /** Some seeds run a random story, unless an option asks for a program of calls. */
 function storyOf({ seed, story, steps, sources, upgrades }: SeedOptions): string | undefined {
   if (story !== undefined || steps !== undefined || upgrades === true) return story;
   const drawn = Object.entries(SHARES).find(([, remainders]) =>
-    remainders.includes(seed % 20),
+    remainders.includes(seed % 100),
   )?.[0];
-  return sources === undefined || drawn === "crashes" ? drawn : undefined;
+  return sources !== undefined && (drawn === "workflows" || drawn === "indexes")
+    ? undefined
+    : drawn;
 }
 
 function summaryOf(history: History): Pick<SeedReport, "faults" | "writes" | "digest"> {
@@ -115,6 +139,10 @@ async function runSeed(options: SeedOptions): Promise<SeedReport> {
   if (story === "indexes") return runIndexes(seed, traceAll);
   const versions = { own, first: sources === undefined ? own : await productAt(sources) };
   if (story === "crashes") return runCrashes(versions, seed, traceAll);
+  const scripted = SCRIPT_STORIES.find((one) => one === story);
+  if (scripted !== undefined) {
+    return runScript(versions, scriptPlan(scripted, seed, options.upgrades === true), traceAll);
+  }
   const generated =
     story === undefined ? generatePlan(seed, steps, options.upgrades) : storyPlan(story, seed);
   const drawn = options.upgrades === true ? asUpgrade(generated) : generated;

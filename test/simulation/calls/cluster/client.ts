@@ -7,6 +7,7 @@ import { stillRunningMessage } from "#api/workload/oaas/calls/durable.ts";
 import {
   CONSISTENCY_HEADER,
   IDEMPOTENCY_HEADER,
+  PREFER_HEADER,
 } from "#workloads/core/grid/call-metadata/index.ts";
 import { createGrpcClient, GrpcFailure, type GrpcClient } from "#workloads/platform/grpc/index.ts";
 
@@ -22,6 +23,13 @@ const CALL = { timeoutMs: 30_000 };
 const RETRY_MS = 60_000;
 const UNKNOWN_OUTCOMES = ["OUTCOME_UNKNOWN", "DEADLINE_EXCEEDED"];
 
+/** A call that has not ended. */
+export interface Pending {
+  readonly path: string;
+  readonly clsId: string;
+  readonly call: StoredCall;
+}
+
 /** A client. It runs in the director process, and records its observations in the history. */
 export class Client {
   readonly #history: History;
@@ -33,6 +41,8 @@ export class Client {
       createGrpcClient(StoredCalls, { address: endpointOf(index, "data", ANY_MEMBER) }),
     ]),
   );
+  /** The paths of the calls that `pendingByPath` has seen, by class and id. */
+  readonly #paths = new Map<string, string>();
 
   constructor(history: History) {
     this.#history = history;
@@ -48,16 +58,19 @@ export class Client {
     return this.#call(flow, "flow", `flow-${flow.id}`);
   }
 
+  /** Has a durable call or a workflow stored, without waiting for its end. */
+  async submit(fnId: string, id: number, object: number): Promise<void> {
+    const headers = { [IDEMPOTENCY_HEADER]: `${fnId}-${id}`, [PREFER_HEADER]: "respond-async" };
+    await eventually(`the acceptance of ${id}`, () =>
+      this.#functions.invokeObj(requestOf(fnId, id, object), { ...CALL, headers }),
+    );
+  }
+
   async #call(call: Call | Flow, fnId: string, key: string | undefined): Promise<void> {
     const path = String(call.id);
     const invoke: Invoke = { path, object: call.object, startMs: performance.now() };
     this.#history.requests.push(invoke);
-    const request = {
-      ...addressOf(call.object),
-      fnId,
-      options: { "content-type": "application/json" },
-      payload: Buffer.from(JSON.stringify({ id: call.id, path })),
-    };
+    const request = requestOf(fnId, call.id, call.object);
     const headers = key === undefined ? {} : { [IDEMPOTENCY_HEADER]: key };
     await eventually(`the answer of ${path}`, async () => {
       if (performance.now() > invoke.startMs + RETRY_MS) return true;
@@ -138,6 +151,29 @@ export class Client {
     return lists.flat().filter(({ state }) => state !== "dead");
   }
 
+  /** The calls that have not ended, each with the path in its argument. */
+  async pendingByPath(): Promise<readonly Pending[]> {
+    const pending: Pending[] = [];
+    for (const clsId of CLASSES) {
+      for (const call of (await this.#list(clsId)).filter(({ state }) => state !== "dead")) {
+        const path = this.#paths.get(clsId + call.id) ?? (await this.#describe(clsId, call)).path;
+        this.#paths.set(clsId + call.id, path);
+        pending.push({ path, clsId, call });
+      }
+    }
+    return pending;
+  }
+
+  /** `oaas calls retry --accept-code`. */
+  async acceptCode(clsId: string, { id: callId, objectId }: StoredCall): Promise<void> {
+    await this.#callsOf(clsId).retryCall({ clsId, objectId, callId, acceptsCode: true }, CALL);
+  }
+
+  /** `oaas calls interrupt`. */
+  async interrupt(clsId: string, { id: callId, objectId }: StoredCall): Promise<void> {
+    await this.#callsOf(clsId).interruptCall({ clsId, objectId, callId }, CALL);
+  }
+
   /** The pending calls and dead letters of both classes. */
   async listed(): Promise<readonly Listed[]> {
     const listed: Listed[] = [];
@@ -177,6 +213,15 @@ export class Client {
       error: lastError ? `${lastError.code} ${lastError.message}` : "",
     };
   }
+}
+
+function requestOf(fnId: string, id: number, object: number) {
+  return {
+    ...addressOf(object),
+    fnId,
+    options: { "content-type": "application/json" },
+    payload: Buffer.from(JSON.stringify({ id, path: String(id) })),
+  };
 }
 
 function textOf(bytes: Uint8Array | undefined): string {

@@ -124,6 +124,7 @@ export class Cluster {
     }
     const publish = (): void =>
       void kernel.at(kernel.nowMs, this.gateway.process, () => this.#loadRoutes());
+    const { callFormat } = this.#versions.first;
     const member = (ordinal: number): Pod =>
       this.#memberPod(index, ordinal, {
         [ODGM_ENV.collectionName]: CLASSES[index],
@@ -136,7 +137,7 @@ export class Cluster {
     const ports = Array.from({ length: cls.runners ?? 1 }, (_, at) => portOf(index, "runner", at));
     network.balance(portOf(index, "runner"), ports);
     return {
-      operator: new Operator(index, cls, this.#plan, publish),
+      operator: new Operator(index, cls, this.#plan, { callFormat, publish }),
       runners: ports.map(
         (port, at) => new Pod(`runner ${index}.${at}`, () => this.#startRunner(cls, index, port)),
       ),
@@ -197,7 +198,7 @@ export class Cluster {
       host: "127.0.0.1",
       port,
       log,
-      revision,
+      revision: stage.revisionOf?.() ?? revision,
       runner: { isIsolated },
     });
   }

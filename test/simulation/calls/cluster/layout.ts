@@ -65,7 +65,7 @@ export function assignmentOf(
 export function specOf(
   index: number,
   cls: ClassPlan,
-  { hasTinyLimits, isDev, hasWorkflows, settings }: Plan,
+  { hasTinyLimits, isDev, hasWorkflows, hasScripts, settings }: Plan,
 ): CollectionSpec {
   const collection = CLASSES[index] ?? "";
   const method = {
@@ -105,6 +105,7 @@ export function specOf(
       { ...method, name: "durable", durable: true, attempts: cls.attempts ?? 0 },
       { ...readonly, name: "read" },
       ...(hasWorkflows === true ? ofWorkflows : []),
+      ...(hasScripts === true ? [{ ...method, name: "job", durable: true }] : []),
     ],
   });
 }
@@ -113,13 +114,17 @@ export function specOf(
  * Returns the fields that a generation gains once all members and runners of its class are
  * upgraded.
  */
-export function callFormatOf(spec: CollectionSpec, { holds }: ClassPlan): Partial<CollectionSpec> {
+export function callFormatOf(
+  spec: CollectionSpec,
+  { holds }: ClassPlan,
+  callFormat = CALL_FORMAT,
+): Partial<CollectionSpec> {
   const functions = spec.functions.map((fn) => ({
     ...fn,
     method: true,
     hold: fn.durable && !fn.workflow && holds,
   }));
-  return { callFormat: CALL_FORMAT, functions };
+  return { callFormat, functions };
 }
 
 /** The gateway's entry for a generation. */

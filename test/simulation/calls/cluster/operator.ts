@@ -9,6 +9,7 @@ import {
   SlotMoveSchema,
   SlotMoveState,
 } from "#api/gen/oaas-admin_pb.ts";
+import { FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import type { ClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 import { encodeClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
@@ -17,7 +18,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { machine } from "../machine/globals.ts";
-import { isUpgrade, type ClassPlan, type Plan } from "../program/plan.ts";
+import type { ClassPlan, Plan } from "../program/plan.ts";
 import { assignmentOf, callFormatOf, endpointOf, ordinalsOf, specOf } from "./layout.ts";
 import { eventually, orFailure } from "./polling.ts";
 
@@ -36,10 +37,16 @@ export class Operator {
   readonly #moves = new SerialQueue();
   readonly #changes = new SerialQueue();
 
-  /** `publish` tells the gateway that `spec` has changed. */
-  constructor(index: number, cls: ClassPlan, plan: Plan, publish: () => void) {
+  /** `callFormat` is that of the first pods. `publish` tells the gateway that `spec` has changed. */
+  constructor(
+    index: number,
+    cls: ClassPlan,
+    plan: Plan,
+    { callFormat, publish }: { readonly callFormat: number; readonly publish: () => void },
+  ) {
     const spec = specOf(index, cls, plan);
-    this.spec = isUpgrade(plan) ? spec : { ...spec, ...callFormatOf(spec, cls) };
+    this.spec =
+      callFormat === FIRST_CALL_FORMAT ? spec : { ...spec, ...callFormatOf(spec, cls, callFormat) };
     this.#index = index;
     this.#class = cls;
     this.#publish = publish;
@@ -64,14 +71,21 @@ export class Operator {
   }
 
   /** Gives the workflows a new revision of their code. */
-  deploy(): Promise<void> {
+  deploy(revision?: string): Promise<void> {
     return this.#moves.run(() => {
-      const codeRevision = String(this.spec.generation + 1n);
+      const codeRevision = revision ?? String(this.spec.generation + 1n);
       const { functions } = this.spec;
       return this.#change({
         functions: functions.map((fn) => (fn.workflow ? { ...fn, codeRevision } : fn)),
       });
     });
+  }
+
+  /** The number of workflows that the members report as not fitting the code. */
+  async mismatches(): Promise<number> {
+    const statuses = await Promise.all(this.#admins.map((admin) => admin.getStatus({}, CALL)));
+    const shards = statuses.flatMap((status) => status.shards);
+    return shards.reduce((sum, { calls }) => sum + (calls?.mismatches ?? 0), 0);
   }
 
   /** Replaces the settings of the class, also during a move. */

@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 
+import type * as Format from "#api/workload/oaas/calls/call-format.ts";
 import type * as GatewayEnv from "#api/workload/oaas/programs/gateway.ts";
 import type * as OdgmEnv from "#api/workload/oaas/programs/odgm.ts";
 import { pathInRelease } from "#test/support/moved-files.ts";
@@ -77,6 +78,10 @@ export async function loadProduct(root: string) {
     ...(await load<typeof Host>("workloads/sdk/classes/host/host.ts")),
     ...(await load<typeof World>("workloads/sdk/classes/host/grid-world.ts")),
     ...(await load<typeof Expose>("workloads/sdk/classes/testing/expose.ts")),
+    /** The newest call format. Releases up to 28b0dd5a know only the first. */
+    callFormat: existsSync(pathInRelease(root, FORMAT))
+      ? (await load<typeof Format>(FORMAT)).CALL_FORMAT
+      : 1,
     /** Guards the clock of the current process, as the program `odgm` does at its start. */
     guardClock: (): void => {
       if (time !== false) time.memberClock.guard();
@@ -136,6 +141,7 @@ function divideIncoming({ processIncoming, IncomingLimits }: typeof Incoming): v
   divide(processIncoming, new WeakMap(), () => new IncomingLimits());
 }
 
+const FORMAT = "api/workload/oaas/calls/call-format.ts";
 const INCOMING = "workloads/platform/incoming/limits.ts";
 const INDEXES = "workloads/core/grid/indexes/indexes.ts";
 const PURGES = "workloads/odgm/shards/purge.ts";

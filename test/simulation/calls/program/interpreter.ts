@@ -34,6 +34,8 @@ export interface Stage {
   readonly onRun: (run: Run, on: "start" | "end") => void;
   /** Gives a starting runner another class than that of {@link interpreterOf}. */
   readonly classOf?: (product: Product, index: number) => new () => Self;
+  /** Gives a starting runner another revision than that of the plan. */
+  readonly revisionOf?: () => string;
   /** Wraps the handlers of a starting runner. */
   readonly watch?: (product: Product, handlers: FunctionHandlers) => FunctionHandlers;
 }

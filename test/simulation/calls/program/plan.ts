@@ -132,6 +132,8 @@ export interface Plan {
   readonly startsAhead?: boolean;
   /** Whether the classes have the methods of flow-interpreter.ts. */
   readonly hasWorkflows?: boolean;
+  /** Whether they also have the durable method of scripts/interpreter.ts. */
+  readonly hasScripts?: boolean;
   /** The settings of the first class in its first generation. */
   readonly settings?: ClassSettings;
   readonly requests: readonly Request[];

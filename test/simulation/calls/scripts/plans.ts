@@ -1,0 +1,111 @@
+// Draws the plans of the stories with scripts. They take cluster and faults from a plan of calls.
+import { seededRng } from "#api/base/testing/seeded-rng.ts";
+
+import { asUpgrade, generatePlan } from "../program/generate.ts";
+import type { Plan } from "../program/plan.ts";
+import { Author, type Kind } from "./author.ts";
+import { deploysOf } from "./edits.ts";
+import { LONG_MS, statementsOf, type Script, type ScriptPlan, type Statement } from "./script.ts";
+
+/** The stories of this folder. */
+export const SCRIPT_STORIES = ["branches", "edits", "interruptions"] as const;
+/** One of {@link SCRIPT_STORIES}. */
+export type ScriptStory = (typeof SCRIPT_STORIES)[number];
+
+const OF_DURABLE: readonly Kind[] = ["step", "step", "ordinary", "durable"];
+const IN_TURN: readonly Kind[] = [...OF_DURABLE, "send", "read", "sleep", "until", "child"];
+const KINDS: Readonly<Record<ScriptStory, readonly Kind[]>> = {
+  branches: [...IN_TURN, "sleep", "until", "child", "child", "race", "all", "any"],
+  edits: [...IN_TURN, "all", "all", "all", "race"],
+  interruptions: [...OF_DURABLE, "sleep", "until"],
+};
+
+/** Draws the plan of a seed. An upgrade begins on a release whose waits must not overlap. */
+export function scriptPlan(story: ScriptStory, seed: number, upgrades: boolean): ScriptPlan {
+  const rng = seededRng(Math.imul(seed, 0xc2b2ae35));
+  const method = story === "edits" && rng.next() < 0.2 ? "job" : "flow";
+  const author = new Author(rng, method === "job" ? OF_DURABLE : upgrades ? IN_TURN : KINDS[story]);
+  const interrupts = story === "interruptions" && author.chance(0.6);
+  const script = {
+    branches: () => branching(author),
+    edits: () => editable(author, method),
+    interruptions: () => [saga(author, interrupts), author.step()],
+  }[story]();
+  const deploys = story === "edits" ? deploysOf(author, { script, method }) : [];
+  const base = upgrades ? asUpgrade(generatePlan(seed)) : generatePlan(seed);
+  // An upgrade must not wait for a task that comes after the first deploy.
+  const ids = statementsOf(upgrades ? script.slice(0, 1) : script).map(({ id }) => id);
+  const runners = deploys.some(({ when }) => when === "mixed") ? 2 : 1;
+  return {
+    ...base,
+    // A standalone member has no operator to deploy with.
+    isDev: base.isDev && deploys.length === 0,
+    classes: base.classes.map((cls) => ({ ...cls, runners, holds: cls.holds || method === "job" })),
+    hasWorkflows: true,
+    hasScripts: true,
+    startsAhead: false,
+    requests: [],
+    faults: harmless(base).map((fault) => ({
+      ...fault,
+      call: author.pick(upgrades ? ids.slice(0, 1) : ids),
+    })),
+    method,
+    script,
+    // The calls of an older release keep their raw keys, and lack the records that allow a skip.
+    deploys: deploys.map((one) => ({
+      ...one,
+      isSafe: one.isSafe && (!upgrades || one.edit.endsWith("marked")),
+    })),
+    interrupts,
+  };
+}
+
+/** The faults after which every call must still succeed, so that no check needs an excuse. */
+function harmless({ faults }: Plan): Plan["faults"] {
+  return faults.filter(({ kind }) => kind !== "cancel" && kind !== "outage");
+}
+
+function branching(author: Author): Script {
+  const limit = { by: "timeout", ms: author.pick([300, 1_500]) } as const;
+  const limited = author.chance(0.15) ? [{ ...author.child([author.longWait()]), limit }] : [];
+  const rival = author.pick([
+    (): Script => [author.child([{ ...author.wait("until", [LONG_MS]), signal: "rest" }])],
+    (): Script => [author.wait("sleep", [LONG_MS, 2 * LONG_MS])],
+  ]);
+  // The winner is known only among rivals of one kind.
+  const group: Statement = author.chance(0.25)
+    ? { kind: "race", id: author.nextId(), branches: [rival(), rival()] }
+    : author.statement(author.pick(["race", "all", "any"]));
+  return [...limited, group, ...author.some([0, 1, 2], 1)];
+}
+
+/** Work around a wait, or around a failure of a durable method. The last call may equal the first. */
+function editable(author: Author, method: ScriptPlan["method"]): Script {
+  const call = author.call();
+  const pause = method === "job" ? { ...author.step(), failures: 1 } : author.longWait();
+  const equal = author.chance(0.3) ? [{ ...call, id: author.nextId() }] : [];
+  const tail = method === "flow" && author.chance(0.3) ? [author.longWait()] : [];
+  const head = author.chance(0.5) ? [author.step(), call] : [call];
+  return [...head, ...author.some([1, 1, 2]), pause, ...equal, ...author.some([0, 1], 2), ...tail];
+}
+
+/** A transfer whose credit comes last, up to two children deep. A client or the parent stops it. */
+function saga(author: Author, isStoppedByClient: boolean): Statement {
+  const waits: Statement = {
+    kind: "all",
+    id: author.nextId(),
+    branches: [[author.longWait()], author.some([1])],
+  };
+  let work: Script = [
+    ...author.some([0, 1]),
+    ...(author.chance(0.6) ? [waits] : []),
+    author.call(),
+  ];
+  if (author.chance(0.5)) work = [author.child(work)];
+  if (!isStoppedByClient) {
+    const limit = { by: "interrupt", ms: author.pick([0, 40, 400, LONG_MS]) } as const;
+    work = [{ ...author.child(work), limit }];
+  }
+  const refund = [...author.some([0, 1]), author.call()];
+  return { kind: "saga", id: author.nextId(), branches: [[author.call()], work, refund] };
+}
