@@ -8,6 +8,7 @@ import { connect, start, stream } from "#workloads/sdk/client/index.ts";
 
 import { waitUntil } from "../wait.ts";
 import { describeQueries } from "./queries.ts";
+import { describeRevert } from "./revert.ts";
 import { bookingSource, type WorkflowBed } from "./sources.ts";
 
 interface Booking {
@@ -94,6 +95,7 @@ export function describeWorkflows(bed: WorkflowBed): void {
   describe("a waiting workflow", () => describeChanges(hotel, bed));
   describe("a waiting workflow", () => describeOtherKind(hotel, bed));
   describe("a query", () => describeQueries(bed));
+  describe("an order", () => describeRevert(bed));
 }
 
 function describeWaits(hotel: Hotel): void {
