@@ -1,6 +1,6 @@
 -- Makes wrk POST to objects chosen at random. The arguments are the path, with %s for the number of
 -- the object; the count of objects; a text that is unique to this run; and "true" if each request
--- gets an idempotency key of its own. With a count of 0, each request starts the workflow `order`
+-- gets an idempotency key of its own. With a count of 0, each request starts a workflow
 -- on a new object, and its result is checked. One JSON line reports the result.
 local heads = {}
 local path, unique, isKeyed

@@ -24,7 +24,7 @@ export interface NamedLoad extends Load {
   readonly name: string;
   /** Processes of each server that store the data. */
   readonly members: number;
-  /** The least ratio of our rate to that of each peer. */
+  /** The least ratio of our rate to that of each peer, or of a commit that runs beside ours. */
   readonly targets: Readonly<Record<string, number>>;
 }
 
@@ -44,7 +44,22 @@ export const LOADS: readonly NamedLoad[] = [
   { name: "one-caller", members: 3, ...ONE, targets: { Restate: 2 } },
   { name: "keyed", members: 3, ...MANY, targets: { Restate: 2 } },
   { name: "busy-object", members: 3, ...BUSY, targets: { Restate: 2 } },
-  { name: "workflow", members: 3, ...MANY, method: "order", objects: 0, targets: { Restate: 1.2 } },
+  {
+    name: "workflow",
+    members: 3,
+    ...MANY,
+    method: "order",
+    objects: 0,
+    targets: { Restate: 1.2, "7ae96462": 0.9 },
+  },
+  {
+    name: "nested",
+    members: 3,
+    ...MANY,
+    method: "nested",
+    objects: 0,
+    targets: { "7ae96462": 0.7 },
+  },
 ];
 
 /** The result of wrk. */

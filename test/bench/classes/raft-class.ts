@@ -12,6 +12,7 @@ import { hashedClass, writeRoutes } from "#test/conformance/gateway/support/rout
 import { BackupBed } from "#test/conformance/odgm/support/backup-bed.ts";
 import { COLLECTION, type Grid } from "#test/conformance/odgm/support/members.ts";
 import { freePorts } from "#test/support/free-ports.ts";
+import { pathInRelease } from "#test/support/moved-files.ts";
 import { PROGRAM_ENV } from "#test/support/program-env.ts";
 import { checkSource } from "#workloads/runner/check.ts";
 
@@ -44,7 +45,9 @@ export const oursOnRaft =
     };
     const { functions } = collectionOf(served, "Folded");
     const program = { main: mainOf("odgm"), env, isPlain: true };
-    const bed = await BackupBed.start({ ...SHAPE, functions }, program);
+    const format = pathInRelease(root, "api/workload/oaas/calls/call-format.ts");
+    const { CALL_FORMAT: callFormat } = (await import(format)) as { CALL_FORMAT: number };
+    const bed = await BackupBed.start({ ...SHAPE, functions, callFormat }, program);
     bed.close();
     const { grid } = bed;
 

@@ -4,7 +4,7 @@ import { median } from "#test/bench/odgm/report.ts";
 
 import { combined, PASSES, type Counts, type Pass, type Probes } from "./counts.ts";
 import { makeCalls, makeWholeCalls, runLoad, type NamedLoad, type Run } from "./loads.ts";
-import type { Server } from "./server.ts";
+import type { CounterMethod, Server } from "./server.ts";
 
 /** Options of the measuring rounds. */
 export interface RoundOptions {
@@ -26,6 +26,11 @@ export interface Measured {
 /** The figures of each load. The first server of a load is ours. */
 export type Results = ReadonlyMap<NamedLoad, readonly Measured[]>;
 
+/** The method of its group's loads that a peer does not have. */
+const LACKED_METHODS: Readonly<Record<string, CounterMethod>> = {
+  workerd: "steps",
+  Restate: "nested",
+};
 const WARM_UP_CALLERS = 32;
 const COUNT_MS = 1_000;
 
@@ -39,8 +44,7 @@ export async function measure(
   const results = new Map<NamedLoad, readonly Measured[]>();
   const warm = new Set<string>();
   for (const load of loads) {
-    // Durable Objects have no steps.
-    const able = servers.filter(({ name }) => load.method !== "steps" || name !== "workerd");
+    const able = servers.filter(({ name }) => LACKED_METHODS[name] !== load.method);
     // A read runs little code that a write has not run.
     const isWarm = warm.has(load.method) || (load.method === "read" && warm.size > 0);
     for (const server of isWarm ? [] : able) {

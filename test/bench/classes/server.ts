@@ -10,8 +10,9 @@ import { waitUntil } from "#test/support/wait.ts";
 /**
  * `add` increments a counter, `steps` does so after three steps, and `read` only reads it. These
  * return its value. `order` is a workflow of three steps, each of which uses the previous result.
+ * `nested` is a workflow that calls `add` three times. Both return 45 under their loads.
  */
-export type CounterMethod = "add" | "steps" | "read" | "order";
+export type CounterMethod = "add" | "steps" | "read" | "order" | "nested";
 
 /** A process of a server. The figures of processes with the same name are added up. */
 export interface NamedProcess {

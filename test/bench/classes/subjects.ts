@@ -62,13 +62,21 @@ ${methods}}
 /** The source of our class, without the workflow, which the commits of `tracing` do not know. */
 export const OUR_COUNTER = counterWith("");
 
-/** The source of our class with the workflow. */
+/** The source of our class with the workflows. */
 export const OUR_COUNTER_WITH_ORDER = counterWith(`
   @method({ workflow: true })
   async order({ number }: { number: number }) {
     const a = await this.step("a", () => number + 1);
     const b = await this.step("b", () => a * 2);
     return await this.step("c", () => b + 3);
+  }
+
+  @method({ workflow: true })
+  async nested() {
+    const self = this.object(this.ref);
+    await self.invoke("add");
+    await self.invoke("add");
+    return 42 + Number(await self.invoke("add"));
   }
 `);
 

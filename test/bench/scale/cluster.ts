@@ -9,7 +9,7 @@ import type { MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import type { BackupJob, JobCollection } from "#api/workload/oaas/programs/backup.ts";
 import { BACKUP_JOB_ENV } from "#api/workload/oaas/programs/backup.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
-import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
+import { FUNCTION_ENV, renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
 import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { withMethods } from "#controllers/class-runtime/plan/methods.ts";
 import { present } from "#controllers/objects/index.ts";
@@ -27,7 +27,7 @@ import { hasPreferredLeaders } from "./elections.ts";
 import { GatewayClient } from "./gateway-client.ts";
 import type { Kept, KeptState } from "./kept.ts";
 import { Probes, type Role } from "./probes.ts";
-import type { Program, Programs } from "./programs.ts";
+import type { CompiledClass, Program, Programs } from "./programs.ts";
 import { BACKUP_NAME } from "./seed.ts";
 
 /** The ordinals of the members. */
@@ -68,10 +68,15 @@ export class Cluster {
   readonly #parts: Parts;
   /** The processes that must not end. `#kill` removes a process before it ends it. */
   readonly #serving = new Set<ChildProcess>();
+  /** The class that the runner serves, and its revision. `deploy` replaces both. */
+  #code: CompiledClass & { readonly revision: number };
+  /** Set by `restartRunner`. */
+  #runner: ChildProcess | undefined;
 
   private constructor(options: ClusterOptions, parts: Parts) {
     this.#options = options;
     this.#parts = parts;
+    this.#code = { ...options.programs.compiled, revision: 1 };
     this.grid = parts.grid;
     this.probes = parts.probes;
     this.gateway = new GatewayClient(parts.gatewayPort);
@@ -108,6 +113,30 @@ export class Cluster {
   /** Ends the members with SIGKILL. */
   async killMembers(ordinals: readonly number[]): Promise<void> {
     await this.#kill(ordinals.map((ordinal) => this.grid.pod(ordinal).odgm.child));
+  }
+
+  /** Ends the runner with SIGKILL if there is one, starts another, and waits until it listens. */
+  async restartRunner(): Promise<void> {
+    if (this.#runner !== undefined) await this.#kill([this.#runner]);
+    const { runnerPort: port, gatewayPort } = this.#parts;
+    const odgmService = this.grid.pod(0).odgm.at("grpc");
+    const env = {
+      ...renderFunctionEnv({ host: "127.0.0.1", port, odgmService, class: COLLECTION }),
+      [RUNNER_ENV.gateway]: `127.0.0.1:${gatewayPort}`,
+      [FUNCTION_ENV.revision]: String(this.#code.revision),
+    };
+    const args = ["serve", this.#code.folder];
+    const runner = this.#launch("runner", this.#options.programs.runner, args, env);
+    this.#runner = runner.child;
+    this.#supervise("runner", runner);
+    await this.until("the runner to listen", () => accepts(port));
+  }
+
+  /** Replaces the code of the class, and gives the members its revision. */
+  async deploy(compiled: CompiledClass): Promise<void> {
+    this.#code = { ...compiled, revision: this.#code.revision + 1 };
+    await this.restartRunner();
+    await this.settle();
   }
 
   /** Deletes the store of a member that was killed. */
@@ -201,23 +230,17 @@ export class Cluster {
       ...["--tls-dir", this.grid.tlsDir(GATEWAY), "--routes", kept.at("routes.json")],
     ];
     this.#supervise("gateway", this.#launch("gateway", programs.gateway, flags, {}));
-    const odgmService = this.grid.pod(0).odgm.at("grpc");
-    const port = this.#parts.runnerPort;
-    const config = { host: "127.0.0.1", port, odgmService, class: COLLECTION };
-    const env = { ...renderFunctionEnv(config), [RUNNER_ENV.gateway]: gateway };
-    const args = ["serve", programs.compiled.folder];
-    this.#supervise("runner", this.#launch("runner", programs.runner, args, env));
-    for (const one of [this.#parts.gatewayPort, port]) {
-      await this.until(`port ${one} to accept connections`, () => accepts(one));
-    }
+    await this.restartRunner();
+    await this.until("the gateway to listen", () => accepts(this.#parts.gatewayPort));
   }
 
   #shape(): Shape {
     const { shardType, partitions } = this.#options.state.layout;
     const url = `http://127.0.0.1:${this.#parts.runnerPort}`;
-    const { methods, indexes = [] } = this.#options.programs.compiled.report;
+    const { methods, indexes = [] } = this.#code.report;
+    const codeRevision = String(this.#code.revision);
     const routes = methods.map(({ name, durable = false, workflow = false, timeoutMs }) => {
-      return present({ name, url, method: true, durable, workflow, timeoutMs, codeRevision: "1" });
+      return present({ name, url, method: true, durable, workflow, timeoutMs, codeRevision });
     });
     const resolvedClass = { functions: withMethods([], "code", methods) };
     return {

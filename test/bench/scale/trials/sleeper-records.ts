@@ -128,10 +128,12 @@ export class Sleepers {
     }
     const head = new ByteWriter();
     head.varint(slot);
+    // The mark of a wait has its deadline as text.
+    const moved = rest.replace(String(call.atMs), String(atMs));
     const isQueued = kind === INVOCATION_KINDS.suspended;
     return {
       key: own(isQueued ? key.replace(timeText(call.atMs), timeText(atMs)) : key),
-      value: Buffer.concat([head.finish(), own(rest)]),
+      value: Buffer.concat([head.finish(), own(moved)]),
     };
   }
 }

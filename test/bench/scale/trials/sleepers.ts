@@ -24,7 +24,8 @@ const MARGIN_CALLS = 50;
 const RESUME_MS = 60_000;
 const WAIT_MS = 300 * 86_400_000;
 
-const SOURCE = `import { method, OaaSObject, remote, sleep, until } from "oaas";
+/** The class of the sleepers. */
+export const SLEEPERS_SOURCE = `import { method, OaaSObject, remote, sleep, until } from "oaas";
 
 export default class Cart extends OaaSObject {
   count = 0;
@@ -60,7 +61,8 @@ export default class Cart extends OaaSObject {
 }
 `;
 
-interface Loaded {
+/** A class with its sleepers. */
+export interface Loaded {
   readonly session: Session;
   readonly all: Sleepers;
   readonly loadSeconds: number;
@@ -70,7 +72,10 @@ interface Loaded {
 export async function sleepers(bed: Bed, faults: Faults): Promise<Findings> {
   const { objects, say } = bed.options;
   const fewer = Math.floor(objects / 10);
-  const [large, small] = [await load(bed, objects, faults), await load(bed, fewer, faults)];
+  const [large, small] = [
+    await loadSleepers(bed, objects, faults),
+    await loadSleepers(bed, fewer, faults),
+  ];
   const collectIn = ({ session }: Loaded) => {
     return () => session.cluster.probes.collect();
   };
@@ -85,7 +90,7 @@ export async function sleepers(bed: Bed, faults: Faults): Promise<Findings> {
   say(`splitting; loaded in ${large.loadSeconds} s, heaps in MB: ${JSON.stringify(heapMb)}`);
   const split = await splitUnderCalls(bed, large.session, faults);
   say(`checking; the split: ${JSON.stringify(split)}`);
-  await audit(large, faults);
+  await auditSleepers(large, faults);
   await resume(large.session, large.all.sample.watch, faults);
   const { loadSeconds } = large;
   return {
@@ -98,8 +103,8 @@ export async function sleepers(bed: Bed, faults: Faults): Promise<Findings> {
 }
 
 /** Suspends two real workflows, replaces them with copies, and awaits the naps that are due. */
-async function load(bed: Bed, count: number, faults: Faults): Promise<Loaded> {
-  const session = await bed.open(SOURCE, count);
+export async function loadSleepers(bed: Bed, count: number, faults: Faults): Promise<Loaded> {
+  const session = await bed.open(SLEEPERS_SOURCE, count);
   for (const number of [0, 1]) {
     const id = objectIdOf(number);
     const path = `${OBJECTS_PATH}/${id}/invokes/${methodOf(number)}`;
@@ -157,7 +162,7 @@ async function splitUnderCalls(bed: Bed, { cluster, ledger, state }: Session, fa
 }
 
 /** Checks the records of all sleepers, and the counters of the called objects. */
-async function audit({ session, all }: Loaded, faults: Faults): Promise<void> {
+export async function auditSleepers({ session, all }: Loaded, faults: Faults): Promise<void> {
   const counts = new Map<string, number>();
   await session.readRecords((record) => {
     all.take(record, faults);

@@ -1,6 +1,8 @@
 // The phases that compare two sides in one run. docs/benchmarks/workflows.md has the method.
 import type { Trial } from "./bed.ts";
+import { fanOut } from "./fan-out.ts";
 import { indexWrites } from "./index-writes.ts";
+import { mismatches } from "./mismatches.ts";
 import { query } from "./query.ts";
 import { sleepers } from "./sleepers.ts";
 import { streams } from "./streams.ts";
@@ -16,4 +18,6 @@ export const TRIALS: ReadonlyMap<string, Trial> = new Map([
   ["index-writes", indexWrites],
   ["workflows", workflows],
   ["streams", streams],
+  ["fan-out", fanOut],
+  ["mismatches", mismatches],
 ]);

@@ -54,7 +54,15 @@ it("continues with kept data, and fails if that lacks an acknowledged call", asy
 }, 300_000);
 
 it("keeps every sleeper, index entry, result and chunk in the comparisons", async () => {
-  const phases = ["sleepers", "query", "index-writes", "workflows", "streams"];
+  const phases = [
+    "sleepers",
+    "query",
+    "index-writes",
+    "workflows",
+    "streams",
+    "fan-out",
+    "mismatches",
+  ];
   const size = ["--objects", "1000", "--streams", "20", "--rounds", "1", "--seconds", "0.1"];
   const args = [...phases, ...size, "--partitions", "1", "--alone", "--timeout-seconds", "180"];
   const { code, log } = await launch({ main: MAIN, args }).ended;
