@@ -4,7 +4,7 @@ import { create } from "@bufbuild/protobuf";
 
 import { errorMessage, type Logger } from "#api/base/index.ts";
 import { CollectionSpecSchema, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { ClassSpec, DurableCalls, OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
+import type { OPackageClass, DurableCalls, OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 import {
   GATEWAY_ENV,
   GATEWAY_ENV_PREFIX,
@@ -166,7 +166,7 @@ class Routes {
   /** The file settings of each class, by class name without the package. */
   #files: ReadonlyMap<string, ClassFiles> = new Map();
   /** The settings of the classes that have timers. */
-  #timed: readonly ClassSpec[] = [];
+  #timed: readonly OPackageClass[] = [];
   #durableCalls: DurableCalls | undefined;
   /** The last version of each class that this process has served. */
   readonly #served = new Map<string, ServedClass>();
@@ -213,7 +213,7 @@ class Routes {
   }
 
   declare(
-    classes: readonly ClassSpec[],
+    classes: readonly OPackageClass[],
     declareFiles: () => Promise<ReadonlyMap<string, ClassFiles>>,
   ): Promise<void> {
     return this.#changes.run(async () => {
