@@ -99,7 +99,7 @@ export class ScriptedCall {
     expose(Scripted, { run: options });
     this.#class = Scripted;
     this.#handlers = classHandlers(Scripted, this.world);
-    this.#isDurable = options.durable !== undefined;
+    this.#isDurable = options.durable !== undefined || options.workflow === true;
   }
 
   /** Sends the next attempt to a new runner, which has no memory of earlier attempts. */

@@ -1,0 +1,150 @@
+// Attempts on other code that TestWorld cannot make: after a lost record, and with --accept-code.
+import { describe, expect, it } from "@jest/globals";
+
+import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
+import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
+
+import { sleep } from "../../api/waits.ts";
+import { ScriptedCall, type Ended, type Tools } from "../../testing/scripted-call.ts";
+
+const PATIENCE_MS = 30_000;
+const SEEDED = { holds: true, hasScopedKeys: true, seed: "seed" };
+const ACCEPT = { acceptsCode: true };
+
+/**
+ * A call whose code is a list of words, which is also its revision: "pay:1" is a nested call, "~a"
+ * a sleep, "!" a failure, and any other word a step. A sleep is over in the next attempt.
+ */
+function open(isWorkflow: boolean, base: AttemptTerms = SEEDED) {
+  let code = "";
+  let wait: { kind: "sleep"; name: string; isOver: true } | undefined;
+  const perform = async ({ step, call }: Tools): Promise<void> => {
+    for (const word of code.split(" ")) {
+      const [method = "", argument] = word.split(":");
+      if (word === "!") throw new Error("down");
+      if (word.startsWith("~")) await sleep(word, { after: 1 });
+      else if (argument === undefined) await step(word, () => job.requests.push(word));
+      else await call(method, argument);
+    }
+  };
+  const job: ScriptedCall = new ScriptedCall(
+    isWorkflow ? { workflow: true } : { durable: true },
+    perform,
+  );
+  const run = async (words: string, more: Partial<AttemptTerms> = {}): Promise<Ended> => {
+    code = words;
+    job.terms = { ...base, workflow: isWorkflow ? { secret: "s", wait } : undefined, ...more };
+    const ended = await job.attempt({ revision: words });
+    const name = ended.report?.suspension?.name;
+    if (name !== undefined) wait = { kind: "sleep", name, isOver: true };
+    return ended;
+  };
+  return { job, run, effects: () => job.requests.filter((one) => one !== "commit").join(" ") };
+}
+
+describe.each([
+  ["a durable method", false],
+  ["a workflow", true],
+])("%s", (_, isWorkflow) => {
+  it.concurrent(
+    "does not change the argument of a call whose result was lost",
+    async () => {
+      const { job, run } = open(isWorkflow);
+      job.answer = () => new GrpcFailure(2, "OUTCOME_UNKNOWN", "lost");
+      await run("pay:1");
+      job.answer = () => null;
+      const { error, report } = await run("pay:2");
+      expect([report?.isCodeChanged, job.keys.length]).toEqual([true, 1]);
+      expect(String(error)).toContain('its argument is "2", and was "1"');
+      await run("pay:2 !", ACCEPT);
+      expect(await run("pay:2")).toMatchObject({ result: null, report: { unreached: [] } });
+      expect(job.keys).toEqual([job.keys[0], job.keys[0]]);
+    },
+    PATIENCE_MS,
+  );
+
+  it.concurrent(
+    "may correct a call that was refused",
+    async () => {
+      const { job, run, effects } = open(isWorkflow);
+      job.answer = (method) => (method === "pya" ? new GrpcFailure(5, "NO_FUNCTION", "no") : null);
+      await run("pya:1");
+      expect(await run("pay:1")).toMatchObject({ result: null, report: { unreached: [] } });
+      expect(effects()).toBe("pya pay");
+    },
+    PATIENCE_MS,
+  );
+
+  it.concurrent(
+    "does not take an inserted call for a changed one",
+    async () => {
+      const { run, effects } = open(isWorkflow);
+      await run("pay:1 !");
+      expect((await run("pay:2 pay:1", ACCEPT)).report?.mismatch).toContain("move the added call");
+      expect([(await run("pay:1 pay:2")).result, effects()]).toEqual([null, "pay pay"]);
+    },
+    PATIENCE_MS,
+  );
+});
+
+it.each([
+  ["a call of another method", SEEDED, "log:1 pay:1", "pay log"],
+  ["any call under Interleave", { ...SEEDED, holds: false }, "pay:2", "pay pay"],
+])("a durable method may add %s", async (_, terms, code, expected) => {
+  const { run, effects } = open(false, terms);
+  await run("pay:1 !");
+  expect([(await run(code)).result, effects()]).toEqual([null, expected]);
+});
+
+it.each([
+  ["kept", 4],
+  ["unkeyed", 6],
+] as const)("three calls with %s results take %i commits", async (kind, count) => {
+  const { job, run } = open(false);
+  const { recordStep } = { ...job.world };
+  const stored: number[] = [];
+  let commits = 0;
+  job.world.recordStep = (...record) => recordStep(...record).finally(() => (commits += 1));
+  job.world.invoke = (...[, , , , , , onAnswer]) => {
+    stored.push(job.records.size);
+    return Promise.resolve(onAnswer?.(kind));
+  };
+  await run("a:1 b:1 c:1");
+  expect([commits, stored, job.records.size]).toEqual([count, [1, 3, 5], 6]);
+});
+
+describe("--accept-code, for a workflow of an older release,", () => {
+  const rows = [
+    ["pay:1 ~a", "pay:2 ~a", "gives the call of pay the result", "pay"],
+    ["pay:1 ~a pay:1 ~b", "pay:2 ~a pay:1 ~b", "gives the call of pay the result", "pay pay"],
+    ["pay:1 ~a", "~a pay:1", "skips the call of pay", "pay pay"],
+    ["pay:1 ~a", "audit pay:1 ~a", 'runs step "audit" now', "pay audit"],
+    ["~a pay:1 ~b", "pay:2 ~a pay:1 ~b", "runs the call of pay now", "pay pay"],
+    ["pay:1 ~a", "pay:1 ~b", 'runs sleep "~b" now', "pay"],
+    ["audit ~a ~b", "~a audit ~b", 'gives step "audit" its recorded result', "audit"],
+  ] as const;
+  it.concurrent.each(rows)(
+    "takes %s to %s: %s",
+    async (before, after, decision, expected) => {
+      const terms = { ...SEEDED, seed: undefined };
+      const [dry, real] = [open(true, terms), open(true, terms)];
+      for (const _ of before.matchAll(/~/g)) await Promise.all([dry.run(before), real.run(before)]);
+      const [code, earlier] = [`${after} ~z ship`, dry.effects()];
+      const [{ report }] = await Promise.all([
+        dry.run(code, { ...ACCEPT, isCheck: true }),
+        real.run(code, ACCEPT),
+      ]);
+      expect([report?.decision, dry.effects()]).toEqual([
+        expect.stringContaining(decision),
+        earlier,
+      ]);
+      await real.run(code);
+      expect([(await real.run(code)).result, real.effects()]).toEqual([null, `${expected} ship`]);
+      const kinds = [...real.job.records.values()].map(
+        (one) => Buffer.from(one).toString().split("\n")[0],
+      );
+      expect(kinds).not.toContain("started");
+    },
+    PATIENCE_MS,
+  );
+});
