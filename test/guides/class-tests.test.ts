@@ -62,6 +62,7 @@ it.each([
   ["workflows", "booking", "only an approved booking is confirmed"],
   ["queries", "ticket", "unpaid tickets are found by their day"],
   ["webhooks", "invoice", "a signed payment counts once"],
+  ["workflow-changes", "trial", "only a new trial is welcomed, and both end"],
 ])(
   "oaas test passes the class and the test of %s.md",
   async (page, name, title) => {

@@ -3,17 +3,20 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, expect } from "@jest/globals";
+import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { freePort } from "#test/support/free-ports.ts";
 import { OaasDev } from "#test/support/oaas-dev.ts";
+import { waitUntil } from "#test/support/wait.ts";
 import { describeWorkflows } from "#test/support/workflow-suite/served.ts";
 import {
   bookingSource,
   CHAT_SOURCE,
   MAIL_SOURCE,
   PACKAGE,
+  type WorkflowBed,
 } from "#test/support/workflow-suite/sources.ts";
+import { connect, start } from "#workloads/sdk/client/index.ts";
 
 const COMMAND = join(import.meta.dirname, "..", "..", "..", "bin", "oaas.mjs");
 const FILES = { "booking.ts": bookingSource(), "mail.ts": MAIL_SOURCE, "chat.ts": CHAT_SOURCE };
@@ -42,7 +45,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true });
 });
 
-describeWorkflows({
+const bed: WorkflowBed = {
   url: () => `http://127.0.0.1:${port}`,
   deploy: async (source) => {
     await writeFile(join(folder, "booking.ts"), source);
@@ -52,4 +55,43 @@ describeWorkflows({
     await dev.stop("SIGKILL");
     await startDev();
   },
-});
+};
+describeWorkflows(bed);
+
+/** Booking with a workflow that has this code before its wait, and this after it. */
+function withWorkflow(before: string, after: string): string {
+  const added = `
+  @method({ workflow: true })
+  async edited() {
+    const [self, mail] = [remote<Booking>(this.ref), remote<Mail>("hotel.Mail", "edited")];
+    const seen = [];
+    ${before}
+    await until("approval", self.isApproved);
+    ${after}
+    return seen;
+  }
+}`;
+  return bookingSource().replace(/}\s*$/, added);
+}
+
+it("a workflow learns from its targets which calls are readonly or too large", async () => {
+  const writes = 'await mail.note("a"); await mail.note("b");';
+  await bed.deploy(withWorkflow(`await remote("hotel.Chat", "edited").approved(); ${writes}`, ""));
+  const booking = connect({ url: bed.url() }).object<{ edited(): unknown; approve(): void }>(
+    "hotel.Booking",
+    "edited",
+  );
+  const call = await start(booking).edited();
+  const calls = `${bed.url()}/api/class/hotel.Booking/objects/edited/calls`;
+  const isWaiting = async (): Promise<boolean> =>
+    (await (await fetch(calls)).text()).includes('"approval"');
+  await waitUntil(isWaiting, { deadlineMs: 30_000, what: "the wait" });
+  const large = 'await mail.note("x".repeat(460_000)).catch((e) => seen.push(e.code, e.message));';
+  await bed.deploy(withWorkflow(`seen.push(await mail.show()); ${writes}`, large));
+  await booking.approve();
+  expect(await call.result()).toEqual([
+    ["a", "b"],
+    "LIMIT_EXCEEDED",
+    expect.stringMatching(/4600\d\d for the field "notes"/),
+  ]);
+}, 120_000);

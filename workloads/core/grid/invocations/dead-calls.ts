@@ -9,6 +9,7 @@
 //                call id | error | is whole u8 | invocation | count | (step name | result)*
 import { assert } from "#api/base/index.ts";
 import { SECOND_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
+import { parseStepRecord } from "#api/workload/oaas/calls/step-records.ts";
 import { escapeId } from "#api/workload/oaas/classes/object-ids.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import { byteText, textBytes } from "#workloads/core/grid/store/index.ts";
@@ -79,9 +80,12 @@ export function letterCommand(
 ): Extract<InvocationCommand, { kind: "open" }> {
   const { object, slot } = dead.call;
   let bytes = encodeDeadCall({ ...dead, isWhole: true });
+  if (bytes.byteLength > DEAD_CALL_BYTES_MAX && dead.call.seed !== undefined) {
+    bytes = encodeDeadCall({ ...dead, steps: withoutEndedStarts(dead.steps), isWhole: true });
+  }
   if (bytes.byteLength > DEAD_CALL_BYTES_MAX) {
     const call = { ...dead.call, work: { onObject: object !== "", request: shortRequest } };
-    const steps = dead.steps.map(({ name }) => ({ name, result: NO_BYTES }));
+    const steps = withoutEndedStarts(dead.steps).map(({ name }) => ({ name, result: NO_BYTES }));
     bytes = encodeDeadCall({ ...dead, call, steps, isWhole: false });
   }
   // The letter's own record shows the format of its call: 2 by an origin, and 3 by an empty seed.
@@ -99,6 +103,15 @@ export function letterCommand(
     origin: isMarked ? (dead.call.origin ?? "client") : undefined,
     seed: formatOfDetails(bits) > SECOND_CALL_FORMAT ? "" : undefined,
   };
+}
+
+/** A retry does not need the start of a nested call that has a result. */
+function withoutEndedStarts(steps: readonly RecordedStep[]): readonly RecordedStep[] {
+  const names = new Set(steps.map(({ name }) => name));
+  return steps.filter(({ result }) => {
+    const { kind, key, of = "" } = parseStepRecord(result) ?? {};
+    return kind !== "started" || key === undefined || !names.has(of);
+  });
 }
 
 /**

@@ -303,6 +303,11 @@ describe("edits keep their effects apart:", () => {
         [inTurn(audit, "a", "b"), inTurn(audit, "a", "b"), inTurn("a", "b", last)],
         ["audit", "ship"],
       ],
+      "a deploy checks a condition again": [
+        [inTurn(({ self }) => until("a", self.never)), inTurn(last)],
+        [],
+        'changed("ship")',
+      ],
       "a skipped step is restored": [
         [inTurn(audit, "a"), inTurn("a", "b"), inTurn(audit, "a", "b", last)],
         ["audit", "ship"],

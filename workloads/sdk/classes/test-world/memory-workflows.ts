@@ -52,6 +52,11 @@ export class MemoryWorkflows {
     this.suspend(object, sleeper);
   }
 
+  /** Checks all conditions again, as after a deploy. */
+  recheck(): void {
+    for (const object of this.#sleepers.keys()) this.objectChanged(object, false);
+  }
+
   /** Called after each write and deletion. */
   objectChanged(object: string, isDeleted: boolean): void {
     for (const sleeper of this.#sleepers.get(object) ?? []) {

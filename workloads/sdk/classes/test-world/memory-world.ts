@@ -140,6 +140,7 @@ export class TestWorld implements HostWorld {
    */
   deploy(classes: Readonly<Record<string, ObjectClass>>): void {
     this.#methods.deploy(classes);
+    this.#calls.workflows.recheck();
   }
 
   /**

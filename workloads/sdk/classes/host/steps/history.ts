@@ -4,6 +4,7 @@
 // version of the code. Older runners ignore the marks, and then park the call.
 //   $-DIGEST  a task is skipped; the JSON is the number of the first result that comes after it
 //   $@DIGEST  a call or send stands for another one; the JSON is the slot of that one
+//   $+DIGEST  an added task may run although recorded ones come after it
 import { stepTitleOf, type StepRecord } from "#api/workload/oaas/calls/step-records.ts";
 
 import type { Journal } from "./journal.ts";
@@ -106,6 +107,16 @@ export class History {
   pairOf(slot: string): string | undefined {
     const mark = this.#tasks.size === 0 ? undefined : this.#journal.get(hiddenNameOf("@", slot));
     return mark && String(JSON.parse(mark.json));
+  }
+
+  /** Lets an added task run before recorded ones, also in the attempts that finish it. */
+  insert(slot: string): void {
+    const mark = { kind: "read", note: "", json: "null" } as const;
+    this.#journal.stage(hiddenNameOf("+", slot), "an accepted change", mark);
+  }
+
+  isInserted(slot: string): boolean {
+    return this.#journal.get(hiddenNameOf("+", slot)) !== undefined;
   }
 
   #leaveOut(slot: string, before: number): void {

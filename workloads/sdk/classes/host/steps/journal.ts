@@ -1,4 +1,6 @@
 // The records of a call (api/workload/oaas/calls/step-records.ts), within their limits.
+import { setImmediate } from "node:timers";
+
 import type { JournalLimits } from "#api/workload/oaas/calls/durable.ts";
 import {
   journalLimits,
@@ -19,7 +21,7 @@ import type { LaterCall } from "../../../object-client.ts";
 import type { Invocation } from "../../../serve.ts";
 import type { StoredRecord } from "../../api/world.ts";
 import { overLimit } from "../limits.ts";
-import { Halt, type Run } from "../run.ts";
+import { Halt, shielded, type Run } from "../run.ts";
 import { RESERVED_PREFIX } from "./options.ts";
 
 const FAN_OUT =
@@ -185,6 +187,15 @@ export class Journal {
   flush(): Promise<void> | undefined {
     const last = this.#staged.pop();
     return last === undefined ? this.#flushing : this.#flushWith(last);
+  }
+
+  /** Stores the staged records by themselves, unless another record takes them along in this turn. */
+  flushSoon(): void {
+    const [first] = this.#staged;
+    if (first === undefined) return;
+    setImmediate(() => {
+      if (this.#staged[0] === first) void shielded(Promise.resolve(this.flush()));
+    });
   }
 
   #flushWith(last: StoredRecord, send?: LaterCall): Promise<void> {

@@ -1,8 +1,6 @@
 // The steps and nested calls of one attempt of a durable call. If an earlier attempt has recorded
 // one of them, its record is returned and it does not run. Steps are found by name, not by
 // position, so an attempt may take another path than the one before it.
-import { setImmediate } from "node:timers";
-
 import type { StepFacts, StepRecord } from "#api/workload/oaas/calls/step-records.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
@@ -16,7 +14,7 @@ import { failureOf } from "../failure.ts";
 import type { MethodCall } from "../method-call.ts";
 import { argumentOf, digestOf, storedAliasesOf, uuidOf } from "../nested/keys.ts";
 import type { Callee, NestedCalls } from "../nested/nested-calls.ts";
-import { Halt, shielded, type Run } from "../run.ts";
+import { Halt, type Run } from "../run.ts";
 import { Replay } from "../workflow/replay.ts";
 import { Bodies, type Scope, type StepBody } from "./bodies.ts";
 import { CallRecords } from "./call-records.ts";
@@ -330,9 +328,9 @@ export class Steps {
     const end = await (replayed ?? this.#execute(task));
     this.replay.deliver(task, ("kind" in end ? end : end.record).number);
     if (replayed === undefined && this.#isAlone(task, this.gate?.waits.resting)) {
-      this.#isAhead = true;
-      // A staged result is stored by itself if the method starts nothing in this turn.
-      setImmediate(() => void shielded(this.journal.flush() ?? Promise.resolve()));
+      // An earlier attempt, on other code, may have got beyond a marker or an added task.
+      this.#isAhead ||= task.role !== "changed" && !this.replay.isBehind;
+      this.journal.flushSoon();
     }
     if ("kind" in end) return this.#resultOf(task, end);
     for (const one of [...slots, ...inner]) this.#taken.delete(one);

@@ -113,6 +113,25 @@ it.each([
   expect([commits, stored, job.records.size]).toEqual([count, [1, 3, 5], 6]);
 });
 
+describe("an accepted workflow repeats no call", () => {
+  const losing = (method: string): unknown =>
+    method === "log" && new GrpcFailure(2, "OUTCOME_UNKNOWN", "lost");
+  it.concurrent.each([
+    ["if an added one needs two attempts", ["pay:1 !", "log:1 pay:1"], {}],
+    ["if it is swapped with an open one", ["pay:1 log:1"], ACCEPT],
+  ])(
+    "%s",
+    async (_, earlier, terms) => {
+      const { job, run, effects } = open(true);
+      job.answer = losing;
+      for (const code of earlier) await run(code, ACCEPT);
+      job.answer = () => null;
+      expect([(await run("log:1 pay:1", terms)).result, effects()]).toEqual([null, "pay log log"]);
+    },
+    PATIENCE_MS,
+  );
+});
+
 describe("--accept-code, for a workflow of an older release,", () => {
   const rows = [
     ["pay:1 ~a", "pay:2 ~a", "gives the call of pay the result", "pay"],

@@ -174,7 +174,8 @@ export class Replay {
         else resolve(verdict);
       };
       const held = { task, end };
-      this.#held.add(held);
+      if (this.history.isInserted(task.slot)) this.#runLate(held);
+      else this.#held.add(held);
       this.#review();
     });
   }
@@ -333,9 +334,11 @@ export class Replay {
     const before = result ?? journal.lastNumber + 1;
     const effects = removed.filter(({ state }) => state !== "finished");
     const [stop] = this.#held;
+    // Without a wait in between, an equal call that comes later is the same one in another order.
+    const isAtWait = result !== undefined || [...this.#held].some(({ task }) => isWait(task));
     if (effects.length === 0 && !run.hasEnded) {
       for (const past of removed) this.history.skip(past, before);
-    } else if (this.#accepts) this.#acceptSkips(removed, before);
+    } else if (this.#accepts) this.#acceptSkips(removed, isAtWait ? before : NEVER);
     else if (result !== undefined) this.#released = result;
     else if (stop === undefined || run.hasEnded) this.park("has ended");
     else run.abandon(removedTask(this.#what.name, stop.task, effects));
@@ -377,7 +380,10 @@ export class Replay {
     this.decision ??= `runs ${nameOf(task)} now`;
     // The attempts after a wait are not accepted, so they must find nothing missing.
     if (isWait(task)) this.#acceptSkips(this.#missing, NEVER);
-    else this.#runLate(held);
+    else {
+      this.history.insert(task.slot);
+      this.#runLate(held);
+    }
     return true;
   }
 
