@@ -179,7 +179,9 @@ function describeNested(hotel: Hotel): void {
       const report = hotel.booking("slow").report();
       await start(hotel.booking("chance")).bookAtRandom();
       const parked = await hotel.callOf("chance", ({ state }) => state === "failing");
-      expect(parked?.last_error?.message).toContain('"start of book on hotel.Booking/0/random"');
+      expect(parked?.last_error?.message).toContain(
+        'earlier steps "book on hotel.Booking/0/random"',
+      );
       expect(await report).toBe("report");
     },
     PATIENCE_MS,

@@ -45,9 +45,11 @@ export default class Booking extends OaaSObject {
     return await remote<Booking>("hotel.Booking", id).book({ cents: 1, waitMs: 600_000, eveMs: 0 });
   }
 
-  @method({ workflow: true })
+  @method({ workflow: true, timeout: 3_000 })
   async bookAtRandom() {
-    await remote<Booking>("hotel.Booking", "random").book({ cents: Math.random(), waitMs: 600_000, eveMs: 0 });
+    const child = remote<Booking>("hotel.Booking", "random").book({ cents: Math.random(), waitMs: 600_000, eveMs: 0 });
+    for (let round = 1; round <= 20; round += 1) await sleep("round " + round, { after: 3_000 });
+    await child;
   }
 
   @method({ workflow: true })

@@ -1,6 +1,8 @@
 // The records and commands of call format 2, through their encodings.
 import { describe, expect, it } from "@jest/globals";
 
+import { encodeStepRecord } from "#api/workload/oaas/calls/step-records.ts";
+
 import type { InvocationCommand } from "./index.ts";
 import {
   deadCallOf,
@@ -288,4 +290,26 @@ it("a seed marks its call and its dead letter as format 3, and survives the retr
     3,
     { state: "queued", seed: "s" },
   ]);
+});
+
+it("stores two records with one command, and keeps only open starts in a large letter", () => {
+  const partition = new Partition();
+  const step = (name: string, bytes: number, of?: string) => {
+    const record = { note: "", json: "1".repeat(bytes), of, key: of };
+    return { name, result: encodeStepRecord({ ...record, kind: of ? "started" : "value" }) };
+  };
+  const record = { kind: "step", id: "a", attempt: 1 } as const;
+  const both = { ...record, ...step("start 2", 1, "call 2"), earlier: step("call 1", 250_000) };
+  partition.run(
+    { ...accept("a"), seed: "s" },
+    { ...record, ...step("start 1", 250_000, "call 1") },
+    both,
+  );
+  expect([formatOfCommand(both), readSteps(partition.records, "a").length]).toEqual([3, 3]);
+  const letter = { why: "down", diedAtMs: partition.nowMs, shortRequest: work.request };
+  partition.run({ ...end("a"), letter });
+  expect(deadCallOf(partition.find(letterIdOf("a", "cart", partition.nowMs)))).toMatchObject({
+    isWhole: true,
+    steps: [{ name: "call 1" }, { name: "start 2" }],
+  });
 });

@@ -281,7 +281,7 @@ describe("edits keep their effects apart:", () => {
     ({ act }) =>
       Promise.all([
         act("reserve")
-          .then(() => delay(20))
+          .then(() => (name === "pay" ? delay(20) : undefined))
           .then(() => act(name)),
         nap("a"),
       ]);
