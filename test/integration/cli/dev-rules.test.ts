@@ -34,7 +34,7 @@ export default class ${name} extends OaaSObject {
   @method({ workflow: true }) lend() { return sleep("term", { after: 864e5 }); }
   @method({ workflow: true, interruptible: true }) save() { return this.lend().catch((error) => error.name); }
   @method({ workflow: true, interruptible: true }) advise() {
-    return this.step("talk", ({ signal }) => new Promise((_, reject) => {
+    return this.step("talk", (_key, { signal }) => new Promise((_, reject) => {
       signal.addEventListener("abort", () => reject(signal.reason));
       emit("well");
     })).catch((error) => error.name);

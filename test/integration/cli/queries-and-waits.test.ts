@@ -73,7 +73,8 @@ it("draws the tree of a workflow, and cancels all of it and nothing else", async
   const [, id] = await matchOf("calls list Booking/alps", /^alps .* (\S+)$/m);
   const child = String.raw`.*─ refer on \S+/alps-\d +waiting .*\n.*└─ book on .*\n.*└─ until "payment" +deadline in 3d\n`;
   const tree = String.raw`^Tree: +tour\n +├─ sleep "offer" +deadline in 5d\n(${child}){2}(?!Steps)`;
-  await matchOf(`calls show Booking/alps ${id}`, new RegExp(tree, "m"));
+  const { input } = await matchOf(`calls show Booking/alps ${id}`, new RegExp(tree, "m"));
+  expect(input).toMatch(/^Deadline: .*\(in 5d\)$/m);
   expect(await run(`calls cancel Booking/alps ${id} --tree`)).toMatchObject({
     code: 0,
     stderr: "",

@@ -4,18 +4,37 @@ import { create } from "@bufbuild/protobuf";
 import type { StoredCallChild, StoredCallWait } from "#api/gen/oaas-calls_pb.ts";
 import { StoredCallChildSchema, StoredCallWaitSchema } from "#api/gen/oaas-calls_pb.ts";
 import { classPrincipal } from "#api/workload/oaas/access/principal.ts";
-import { openWaitsOf } from "#api/workload/oaas/calls/marks.ts";
+import { openWaitsOf, startMarkOf } from "#api/workload/oaas/calls/marks.ts";
 import { parseReference } from "#api/workload/oaas/classes/object-ids.ts";
 import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
+import { findStep } from "#workloads/core/grid/invocations/index.ts";
+import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { scopedKey } from "#workloads/platform/hash/index.ts";
 
-import { linkOf } from "./call-ids.ts";
+import { linkOf, type Listed } from "./call-ids.ts";
 import type { KeptStep } from "./describe-steps.ts";
 
 /** The class of the call that waits. */
 interface Parent {
   readonly namespace: string;
   readonly cls: string;
+}
+
+/** The one wait that a listing shows. */
+export function waitOf(reader: RecordReader, found: Listed): StoredCallWait | undefined {
+  if (found.kind !== "pending" && found.kind !== "letter") return undefined;
+  const { wait } = found.kind === "letter" ? found.dead.call : found.call;
+  if (wait === undefined) return undefined;
+  const { kind, name } = wait;
+  // The call has the time of its next wake-up, which can be for another wait or for a child.
+  const markName = startMarkOf(name);
+  const mark =
+    found.kind === "letter"
+      ? found.dead.steps.find((step) => step.name === markName)
+      : findStep(reader, found.id, markName);
+  const { sinceMs, untilMs } = (mark && openWaitsOf([mark])[0]) ?? wait;
+  const times = { sinceMs: BigInt(sinceMs), untilMs: BigInt(kind === "call" ? 0 : untilMs) };
+  return create(StoredCallWaitSchema, { kind, name, ...times });
 }
 
 /** The waits that these records leave open, the oldest first. */

@@ -26,7 +26,7 @@ import { isSuccessReason } from "../invoke/durable/letter-rules.ts";
 import { storedRequestOf } from "../invoke/durable/stored-request.ts";
 import type { KeptStep, ReportedFailure } from "./describe-steps.ts";
 import { errorOf, stepsOf, timedStep, valueOf } from "./describe-steps.ts";
-import { waitsOf } from "./describe-waits.ts";
+import { waitOf, waitsOf } from "./describe-waits.ts";
 import { callIdOf, isCallSummary, linkOf, objectOf, type Listed } from "./call-ids.ts";
 import { overflowErrorOf } from "./overflow.ts";
 import type { LedPartition } from "./partition.ts";
@@ -117,16 +117,8 @@ function headOf(at: LedPartition, found: Listed): StoredCall {
     endedAtMs: BigInt(found.kind === "finished" ? (found.call.endedAtMs ?? 0) : 0),
     holds: found.kind === "pending" && found.call.heldSince !== undefined,
     ...(failure === undefined ? {} : { lastError: errorOf(failure) }),
-    ...waitOf(found),
+    wait: waitOf(at.invocations.reader, found),
   });
-}
-
-function waitOf(found: Listed) {
-  const call = found.kind === "letter" ? found.dead.call : found.kind === "pending" && found.call;
-  if (call === false || call.wait === undefined) return {};
-  const { kind, name, sinceMs, untilMs } = call.wait;
-  const times = { sinceMs: BigInt(sinceMs), untilMs: BigInt(kind === "call" ? 0 : untilMs) };
-  return { wait: { kind, name, ...times } };
 }
 
 function callSubject({ id, call }: { readonly id: string; readonly call: Invocation }): Subject {

@@ -3,6 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
 import { CALL_KINDS, CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
+import { encodeStepRecord } from "#api/workload/oaas/calls/step-records.ts";
 import { Outbox } from "#workloads/core/grid/events/index.ts";
 import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
 import {
@@ -14,11 +15,13 @@ import {
   runInvocation,
 } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
+import { scopedKey } from "#workloads/platform/hash/index.ts";
 
 import { FailedAttempts } from "../invoke/durable/failed-attempts.ts";
 import type { InvocationProposal } from "../shards/invocations.ts";
 import { countPartition } from "./census.ts";
-import { findCall, parseCallId } from "./call-ids.ts";
+import { findCall, findShown, parseCallId } from "./call-ids.ts";
+import { waitsOf } from "./describe-waits.ts";
 import { LETTERS_BYTES_MAX, trimLetters } from "./letter-limits.ts";
 import { FIRST_POSITION, PAGE_WORK_MAX, readPage, type Position } from "./page.ts";
 import type { LedPartition } from "./partition.ts";
@@ -258,4 +261,22 @@ describe("with many sleeping workflows", () => {
     ]);
     expect(Math.max(...pages.map(({ work }) => work))).toBe(2);
   });
+});
+
+it.each([
+  ["an open", "key"],
+  ["a protected", scopedKey({ callerId: "class:team/trips.Tour" }, "key")],
+])("links to a child in %s package, only for reading and under its object", (_what, id) => {
+  const partition = new Partition();
+  const work = { onObject: true, request: new Uint8Array(0) };
+  const head = { id, object: "anna", work, fn: "pay", fingerprint: "", slot: 0, ttlMs: 1 };
+  partition.run({ kind: "accept", ...head, depth: 0, begins: true });
+  const facts = { of: "$a.1.1", target: "shop.Cart/0/anna", method: "pay", key: "key" };
+  const result = encodeStepRecord({ ...facts, kind: "started", note: "", json: "null" });
+  const [wait] = waitsOf([{ name: "$start", result }], { namespace: "team", cls: "trips.Tour" });
+  const address = parseCallId(wait?.child?.link ?? "", "anna");
+  assert(address !== undefined, "a link");
+  expect(findShown(partition.records, address, NOW_MS)).toMatchObject({ kind: "pending", id });
+  expect(findShown(partition.records, { ...address, object: "ben" }, NOW_MS)).toBeUndefined();
+  expect(findCall(partition.records, address, NOW_MS)).toBeUndefined();
 });

@@ -31,7 +31,9 @@ export default class Courier extends OaaSObject {
     await this.step("pack", () => "box");
     throw new Error("no van");
   }
-  @method({ workflow: true, interruptible: true }) rest() { return sleep("rest", { after: 864e5 }); }
+  @method({ workflow: true, interruptible: true }) rest() {
+    return sleep("rest", { after: 864e5 }).catch(() => sleep("again", { after: 864e5 }));
+  }
   @method({ stateless: true, timeout: 900_000 }) wait() { return new Promise(() => {}); }
 }
 `,

@@ -62,7 +62,7 @@ export type {
 export { AHEAD_MS_MAX, isDue, mayBeDueEarly } from "./due.ts";
 export { isFinalStatus, planRetry } from "./retry-plan.ts";
 export { planRevision } from "./revisions.ts";
-export { readMarks, readSteps } from "./steps.ts";
+export { findStep, readMarks, readSteps } from "./steps.ts";
 export type { RecordedStep } from "./steps.ts";
 export { RecordLayer } from "./layer.ts";
 export { isAlarm, LATER_PREFIX, laterId, queueLater, SEND_FUNCTION } from "./later.ts";

@@ -64,6 +64,15 @@ export function putMark(
   writer.set(stepKey(writer.number, id, `=${name}`), encodeResult(slot, result));
 }
 
+/** Returns the step of this name, if the call has it. Copies the result. */
+export function findStep(reader: RecordReader, id: string, name: string): RecordedStep | undefined {
+  const stored = reader.get(stepKey(reader.number, id, `=${name}`));
+  if (stored === undefined) return undefined;
+  const fields = new ByteReader(stored.value);
+  fields.varint();
+  return { name, result: new Uint8Array(fields.bytes(fields.remaining)) };
+}
+
 /** Returns the steps of a call in the byte order of their names. Copies the results. */
 export function readSteps(reader: RecordReader, id: string): readonly RecordedStep[] {
   return readRange(reader, id, "=", ">");
