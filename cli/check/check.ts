@@ -77,11 +77,10 @@ async function checkClass(gateway: GatewayClient, build: Build, cls: BuiltClass)
     const of = `of ${replayed.length} sampled workflows`;
     const groups = Map.groupBy(replayed, ({ mismatch }) => mismatch);
     groups.delete("");
-    const lines = [...groups].map(([mismatch, calls]) =>
-      printable(
-        `${name}: would park ${calls.length} ${of}, such as that of "${calls[0]?.object}": ${mismatch}`,
-      ),
-    );
+    const lines = [...groups].map(([mismatch, calls]) => {
+      const which = `${calls.length} ${of}, such as that of "${calls[0]?.object}"`;
+      return printable(`${name}: would park ${which}: ${mismatch}`);
+    });
     if (lines.length > 0) return { kind: "mismatch", lines };
     const text = replayed.length === 0 ? "no workflow is waiting" : `fits ${replayed.length} ${of}`;
     return { kind: "fits", lines: [`${name}: ${text}`] };

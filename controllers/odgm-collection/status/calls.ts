@@ -29,8 +29,9 @@ export function callsConditions(
     // The count grows during a pass, and would rewrite the status of three objects each time.
     const [mismatch] = reports.flatMap((one) => one.exampleMismatch || []).sort();
     const which = mismatches === 1 ? "a waiting workflow" : "waiting workflows";
-    const others = countsOf(reports);
-    const message = `the code of ${cls} does not fit ${which}: ${mismatch}${others && `; it has ${others}`}`;
+    const counts = countsOf(reports);
+    const others = counts && `; it has ${counts}`;
+    const message = `the code of ${cls} does not fit ${which}: ${mismatch}${others}`;
     return [{ type, status: "True", reason: REASONS.CodeChanged, message }];
   }
   const example =

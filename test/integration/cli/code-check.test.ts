@@ -45,7 +45,8 @@ let admin: GatewayClient;
 
 const source = (edit = ""): string => `import { appendFileSync } from "node:fs";
 import { changed, method, OaaSObject, sleep } from "oaas";
-const effect = (name: string) => appendFileSync(${JSON.stringify(join(served, "effects"))}, name + " ");
+const path = ${JSON.stringify(join(served, "effects"))};
+const effect = (name: string) => appendFileSync(path, name + " ");
 export default class Order extends OaaSObject {
   @method({ workflow: true }) async place() {
     ${edit}

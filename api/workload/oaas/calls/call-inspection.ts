@@ -128,7 +128,7 @@ export interface CallDetail extends CallSummary {
   readonly open_steps?: readonly CallStep[];
   /** With `accept_code=true`: the first decision that accepting the code would take. */
   readonly decision?: string;
-  /** With `replay=true`, for a pending workflow and a caller who may see all values of its class. */
+  /** With `replay=true`, for a pending workflow, if the caller may see all values of its class. */
   readonly replay?: CallReplay;
   /** All open waits and nested calls of a workflow. */
   readonly waits?: readonly CallWait[];

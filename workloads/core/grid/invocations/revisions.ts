@@ -14,7 +14,7 @@ import type { Invocation } from "./invocation.ts";
 
 const UNEXPECTED_BACKOFF = { baseMs: 5_000, maxMs: 3_600_000 };
 
-/** The `revision` that an attempt stores. `serving` and `reported` are empty if they are unknown. */
+/** The `revision` that an attempt stores. `serving` and `reported` are empty if unknown. */
 export function planRevision(
   { revision = "" }: Pick<Invocation, "revision">,
   serving: string,

@@ -145,7 +145,7 @@ const fits = (): string => "";
 const strands = (pattern: RegExp) => (object: string) => (pattern.test(object) ? ADDED : "");
 
 describe("the check at a deploy", () => {
-  it("finds a small group at once and a single workflow after one pass, and then rests", async () => {
+  it("finds a small group at once, a single workflow after one pass, and then rests", async () => {
     const leader = new Leader()
       .sleep("pack", 1_500)
       .sleep("rare", 3, 9 * DAY_MS)

@@ -1,7 +1,9 @@
 // The world of a replay without effects. The replay starts no task by itself; this world also
 // makes sure that no fault in those rules can write anything.
+import { errorMessage } from "#api/base/index.ts";
 import type { RunnerCheck } from "#api/gen/oaas-runner_pb.ts";
 
+import { needsRollout } from "../../../errors.ts";
 import type { HostWorld } from "../../api/world.ts";
 
 /** Passes reads on, takes the records from the check, and drops new records and log lines. */
@@ -18,7 +20,7 @@ export function checkWorldOf(world: HostWorld, { steps, writingMethods }: Runner
     isReadonly: async (ref, method) =>
       writingMethods.length > 0
         ? !writingMethods.includes(`${ref.cls}/${method}`)
-        : (await world.isReadonly?.(ref, method)) === true,
+        : (await world.isReadonly?.(ref, method).catch(withoutVerdict)) === true,
     listSteps: () => Promise.resolve(new Map(steps.map(({ name, result }) => [name, result]))),
     recordStep: () => Promise.resolve({ isCancelled: false }),
     log: () => undefined,
@@ -30,4 +32,9 @@ export function checkWorldOf(world: HostWorld, { steps, writingMethods }: Runner
     seal: refuse,
     signUpload: refuse,
   };
+}
+
+/** Fails the check, which would otherwise pass. This failure does not open the caller's breaker. */
+function withoutVerdict(cause: unknown): never {
+  throw needsRollout(`it is not known whether a new call is readonly: ${errorMessage(cause)}`);
 }
