@@ -103,7 +103,7 @@ export interface Job {
   /** Present if the call has a turn or a record, which its headers alone do not describe. */
   readonly terms?: AttemptTerms | undefined;
   /** The record of a logged call, as it was when the attempt began. */
-  readonly stored?: CountedJob["stored"];
+  readonly stored?: (CountedJob["stored"] & { readonly atMs: number }) | undefined;
   /** Present for the attempt of a send or an alarm. */
   readonly sending?: Sending | undefined;
   /** Present if the call runs on the state that earlier calls have proposed. */

@@ -35,6 +35,7 @@ function written(by: "new" | "output", json: string, partitioning = "Hashed", pa
   const host: InnerHost = {
     collection: () => ({ spec }) as ServedCollection,
     specOf: () => spec,
+    leaders: () => ({ namespace: "", ask: (_question, done) => done({ kind: "unsupported" }) }),
     call,
     routes: { ...unused, serves: () => true, local: new Invoker(call) },
     time: nodeTime,

@@ -4,6 +4,7 @@ import { expect, it } from "@jest/globals";
 import { CollectionFunctionSchema, CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
+import { INTERRUPT_FUNCTION, NOTICE_FUNCTION } from "#api/workload/oaas/calls/marks.ts";
 import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { ALARM_OPTION } from "#api/workload/oaas/calls/write-limits.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
@@ -13,6 +14,7 @@ import { nodeTime } from "../../base/timers.ts";
 import { Invoker } from "../../events/invoker.ts";
 import { callerHeaders, type InnerHost, type InnerJob } from "./inner-job.ts";
 import { ROLLOUT_ATTEMPTS, send } from "./send.ts";
+import { sendNotice } from "./send-notice.ts";
 
 const job: InnerJob = {
   request: create(ObjectInvocationRequestSchema, { clsId: "shop.Mail", objectId: "a", fnId: "f" }),
@@ -122,6 +124,7 @@ function hostOf(call: InnerHost["call"]): InnerHost {
       throw refuse("NO_CLASS", cls);
     },
     specOf: () => undefined,
+    leaders: () => ({ namespace: "", ask: (_question, done) => done({ kind: "unsupported" }) }),
     call,
     routes: {
       serves: () => true,
@@ -134,3 +137,19 @@ function hostOf(call: InnerHost["call"]): InnerHost {
     log: silentLogger,
   };
 }
+
+it.each([
+  [NOTICE_FUNCTION, 0, ["undone", false]],
+  [NOTICE_FUNCTION, ROLLOUT_ATTEMPTS, ["decided", true]],
+  [INTERRUPT_FUNCTION, ROLLOUT_ATTEMPTS, ["decided", false]],
+])("%s to an older release after %d attempts ends as %j", (fnId, attempts, want) => {
+  const sending = { delivery: "send", owner: "", attempts, mayAwait: () => true } as const;
+  const ends: unknown[] = [];
+  const notice = { ...job, sending, request: { ...job.request, fnId } };
+  sendNotice(
+    hostOf(() => undefined),
+    notice,
+    (result, fate) => ends.push(fate, result instanceof Uint8Array),
+  );
+  expect(ends).toEqual(want);
+});
