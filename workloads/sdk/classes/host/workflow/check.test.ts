@@ -1,3 +1,5 @@
+import { setTimeout as delay } from "node:timers/promises";
+
 import { create, fromBinary } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
@@ -20,17 +22,35 @@ class Order extends OaaSObject {
     await this.object("shop.Stock/0/one").invoke("left");
     await this.place();
   }
+
+  async pause(): Promise<void> {
+    await Promise.all([this.step("other", () => 1), delay(1_500).then(() => this.place())]);
+  }
+
+  async rename(): Promise<void> {
+    await this.step("pay", () => 1);
+  }
+
+  fail(): void {
+    throw new TypeError("secret");
+  }
 }
 
-for (const name of ["place", "look"]) {
+for (const name of ["place", "look", "pause", "rename", "fail"]) {
   const described = Object.getOwnPropertyDescriptor(Order.prototype, name);
   method({ workflow: true })(Order.prototype, name, described);
 }
 
 /** Checks a call that has charged, in a world whose gateway is down. */
-async function mismatchOf(name: string): Promise<string> {
+async function mismatchOf(name: string, revision = "new"): Promise<string> {
   const world = { isReadonly: () => Promise.reject(new Error("down")) } as unknown as HostWorld;
-  const result = encodeStepRecord({ kind: "value", note: "", json: "1", number: 1 });
+  const result = encodeStepRecord({
+    kind: "value",
+    note: "",
+    json: "1",
+    number: 1,
+    revision: "old",
+  });
   const check = create(RunnerCheckSchema, { steps: [{ name: "charge", result }] });
   const handler = checkHandlerOf(classHandlers(Order, world), check);
   const { payload = "" } = await handler({
@@ -39,6 +59,7 @@ async function mismatchOf(name: string): Promise<string> {
     partition: 0,
     object: "anna",
     id: "first",
+    revision,
     durable: { acceptedAtMs: 1, attempt: 2 },
     terms: { holds: true, hasScopedKeys: true, workflow: { secret: "none" } },
     options: {},
@@ -55,6 +76,17 @@ it("does not run the step that an attempt would run next", async () => {
 
 it("reports a method that is gone", async () => {
   expect(await mismatchOf("toString")).toContain('no workflow "toString"');
+});
+
+it("does not take a pause in unchanged code for an edit", async () => {
+  expect(await mismatchOf("pause", "old")).toBe("");
+});
+
+it.each([
+  ["rename", /"pay" before its earlier steps "charge".* a second time$/],
+  ["fail", /^fail has thrown an error at (?!.*(secret|accept-code)).*correct or revert/],
+])("explains the mismatch of %s", async (name, text) => {
+  expect(await mismatchOf(name)).toMatch(text);
 });
 
 it("gives no verdict while a new call cannot be judged", async () => {

@@ -1,4 +1,6 @@
 // Explains how the code differs from the records of a call, and which line mends that.
+import { isOaaSError } from "../../errors.ts";
+import { sourceOf } from "../failure.ts";
 import { isTwin, titleOf, type PastTask } from "../steps/history.ts";
 import { RESERVED_PREFIX } from "../steps/options.ts";
 import type { Task } from "../steps/task.ts";
@@ -37,14 +39,17 @@ export function addedTask(method: string, task: Task, missing: readonly PastTask
   const twin = missing.find((past) => isTwin(task, past));
   const fix = `write ${lineOf(task)} { the new code } else { the old code, if any }`;
   const rest = twin === undefined ? "" : ` (${argumentsOf(task, twin)})`;
-  const events = [`has come to ${task.label}${rest}`, `has come to ${nameOf(task)}`] as const;
-  return behind(method, events, missing, fix);
+  const name = twin === undefined ? nameOf(task) : `${nameOf(task)} with another argument`;
+  const events = [`has come to ${task.label}${rest}`, `has come to ${name}`] as const;
+  const risk = task.role === "step" ? ", which runs a renamed step a second time" : "";
+  return behind(method, events, missing, `${fix}, or use ${ACCEPT}${risk}`);
 }
 
 /** The workflow has come to the task at which it stopped, but has left out an effect before it. */
 export function removedTask(method: string, task: Task, missing: readonly PastTask[]): CodeChanged {
   const marker = JSON.stringify(`without ${missing[0]?.record.method ?? "it"}`);
-  const fix = `keep the removed code inside if (!(await changed(${marker}))) { ... }`;
+  const line = `if (!(await changed(${marker})))`;
+  const fix = `keep the removed code inside ${line} { ... }, or use ${ACCEPT}`;
   return behind(method, [`has come to ${task.label}`, `has come to ${nameOf(task)}`], missing, fix);
 }
 
@@ -56,7 +61,11 @@ export function earlyEnd(
   cause: unknown,
 ): CodeChanged {
   const fix = 'write if (await changed("NAME")) { the new code } else { the old code, if any }';
-  return behind(method, [event, "has ended"], missing, fix, cause);
+  if (cause === undefined || isOaaSError(cause)) {
+    return behind(method, [event, "has ended"], missing, `${fix}, or use ${ACCEPT}`, cause);
+  }
+  const thrown = `has thrown an error at ${sourceOf([cause]) ?? "an unknown line"}`;
+  return behind(method, [event, thrown], missing, `correct or revert that code, or ${fix}`, cause);
 }
 
 /** A call would take effect beside `twin`, which an earlier attempt has made. */
@@ -91,7 +100,7 @@ function behind(
 ): CodeChanged {
   const text = (event: string, name: (past: PastTask) => string): string => {
     const names = missing.slice(0, NAMED_MAX).map(name).join(", ");
-    return `${method} ${event} before its earlier steps ${names}: ${fix}, or use ${ACCEPT}`;
+    return `${method} ${event} before its earlier steps ${names}: ${fix}`;
   };
   const message = text(events[0], (past) => JSON.stringify(titleOf(past)));
   return new CodeChanged(`${message}; ${IF_UNCHANGED}`, text(events[1], pastNameOf), cause);

@@ -281,7 +281,9 @@ export class Replay {
     if (run.abandonment !== undefined || (idleMs >= STUCK_MS && this.#skipSleeps())) return true;
     // Unchanged code may pause in one branch for as long as its method may run.
     const pauseMs = Math.min(run.ownMs ?? STUCK_MS, world.replayPauseMsMax ?? Infinity);
-    if (this.#isUnchanged && call.terms?.isCheck !== true && idleMs < pauseMs) return false;
+    // A check does not wait for that, because it looks only for edits.
+    if (this.#isUnchanged && call.terms?.isCheck === true) run.abandon(new Replayed());
+    if (this.#isUnchanged && idleMs < pauseMs) return false;
     if (this.#passHarmless() || (this.decision !== undefined && this.#acceptPair())) return true;
     if (idleMs < STUCK_MS) return false;
     const [added] = this.#added;
