@@ -239,7 +239,9 @@ class Routes {
     this.#publish();
   }
 
-  /** The grid needs to know only whether a class has rules, and its File keys, timers and indexes. */
+  /**
+   * The grid needs to know only whether a class has rules, and its File keys, timers and indexes.
+   */
   #classJsonOf({ collection, resolvedClassJson }: CollectionSpec): string {
     const name = collection.slice(collection.lastIndexOf(".") + 1);
     const files = this.#files.get(name);

@@ -59,6 +59,10 @@ it.each([
   ["constructor: 1", "1: constructor: is not a known field"],
   [`${CART}      consistency: strong`, '4: spec.classes[0].consistency: "strong" is not one of'],
   [`${CART}      persistent: yes`, '4: spec.classes[0].persistent: "yes" is not true or false'],
+  [
+    `${CART}      timers: [{ name: t, schedule: "0 3 31 2 *", target: { function: go } }]`,
+    "4: spec.classes[0].timers[0].schedule: is never due",
+  ],
   [`${CART}      code:`, "4: spec.classes[0].code: has no value"],
   [`${CART}    - name: Cart`, "4: spec.classes[1].name: Cart is listed twice"],
   [`${CART}    - name: Carts`, "4: spec.classes[1].name: this folder has no class Carts; did you"],

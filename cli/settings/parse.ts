@@ -2,8 +2,7 @@
 // file do not give.
 import { nearestName } from "#api/base/index.ts";
 import { parseSource, type Source } from "#api/convert/source.ts";
-import type { OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
-import { timerProblems } from "#controllers/objects/index.ts";
+import { parseSchedule, type OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 
 import { plainTextOf } from "../plain-text.ts";
 import { RULES_FILE } from "../rules/file.ts";
@@ -110,7 +109,11 @@ function refuseConflicts(
     const fromFile = `conflicts with the file of class ${cls.name}, which "oaas deploy" sends`;
     refuseSet(cls.code ?? {}, `${path}.code`, ["source", "bundle", "configMapKeyRef"], fromFile);
     refuseSet(cls, path, ["allow"], IN_RULES);
-    for (const problem of timerProblems(cls.timers, path)) refuse(problem.path, problem.message);
+    for (const [at, { schedule }] of (cls.timers ?? []).entries()) {
+      if (schedule === undefined || parseSchedule(schedule) !== undefined) continue;
+      const fix = "give minute, hour, day, month and weekday, in UTC";
+      refuse(`${path}.timers[${at}].schedule`, `is never due: ${fix}`);
+    }
     for (const [at, binding] of (cls.functions ?? []).entries()) {
       refuseSet(binding, `${path}.functions[${at}]`, ["allow"], IN_RULES);
     }

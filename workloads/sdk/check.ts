@@ -7,7 +7,7 @@ import { parseAttemptReport, REPORT_HEADER } from "#api/workload/oaas/calls/atte
 import { removedWorkflowText, type Verdict } from "#api/workload/oaas/calls/code-check.ts";
 
 import { FunctionError } from "./errors.ts";
-import type { FunctionHandler, FunctionHandlers, Invocation } from "./serve.ts";
+import type { FunctionHandler, FunctionHandlers, Invocation } from "./handlers.ts";
 
 /** The answer of a method that is no workflow to a check. */
 export class NoWorkflow extends Error {}

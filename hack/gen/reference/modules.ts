@@ -51,7 +51,7 @@ export async function renderModulePages(
       excludeExternals: true,
       excludeInternal: true,
       // TypeDoc also reads the types of private fields, which lead to generated code.
-      blockTags: [...OptionDefaults.blockTags, "@generated"],
+      blockTags: [...OptionDefaults.blockTags, "@generated", "@x-kubernetes-validations"],
       ...PLUGIN_OPTIONS,
     },
     [],

@@ -54,7 +54,9 @@ export function awaitChange(running: RunningAttempt, waitMs: number, answer: () 
   return leave;
 }
 
-/** Serves `await_news` of oaas.ListStepsRequest. A poll with starts is answered with their marks. */
+/**
+ * Serves `await_news` of oaas.ListStepsRequest. A poll with starts is answered with their marks.
+ */
 export function awaitNews(poll: NewsPoll, json: string, respond: Responder): Cancel {
   const { running, invocations, object: place } = poll;
   const { id, number: attempt } = running;

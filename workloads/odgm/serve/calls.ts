@@ -203,11 +203,7 @@ export class Calls {
       case Method.STATS:
         return answerStats(this.#member, this.#admit(call), respond);
       case Method.CAPABILITIES:
-        this.#admit(call);
-        respond.ok([
-          encodeCapabilities({ stringEntryKeys: this.#settings.entryKeys, events: true }),
-        ]);
-        return undefined;
+        return this.#capabilities(call, respond);
       case Method.INVOKE_FN:
       case Method.INVOKE_OBJ:
         return this.#withRetries(call, respond, (...one) => this.#invocations.answer(...one));
@@ -255,6 +251,12 @@ export class Calls {
         // The wire may carry numbers that this program does not know.
         throw unknownMethod(call.method);
     }
+  }
+
+  #capabilities(call: DataCall, respond: Responder): Cancel {
+    this.#admit(call);
+    respond.ok([encodeCapabilities({ stringEntryKeys: this.#settings.entryKeys, events: true })]);
+    return undefined;
   }
 
   readonly #read = (call: DataCall, given: Responder): Cancel => {

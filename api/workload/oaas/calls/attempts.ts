@@ -53,7 +53,9 @@ export interface AttemptTerms {
   readonly methodMs?: number | undefined;
   /** Present if the member runs the call as a workflow. */
   readonly workflow?: WorkflowTerms | undefined;
-  /** An operator has accepted code that differs from the records. The runner records its choices. */
+  /**
+   * An operator has accepted code that differs from the records. The runner records its choices.
+   */
   readonly acceptsCode?: boolean | undefined;
   /** The attempt only replays the records, and starts no task. No header carries this. */
   readonly isCheck?: boolean | undefined;
@@ -158,8 +160,8 @@ export interface AttemptReport {
   /** The workflow's code has not reached its recorded steps, and has made no effect. */
   readonly isCodeChanged?: boolean | undefined;
   /**
-   * With `isCodeChanged`: the difference and its remedy. It names only methods, steps and waits, and
-   * no argument, object or error.
+   * With `isCodeChanged`: the difference and its remedy. It names only methods, steps and waits,
+   * and no argument, object or error.
    */
   readonly mismatch?: string | undefined;
   /** The first choice that `acceptsCode` has caused, with the same names. */

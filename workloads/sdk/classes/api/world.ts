@@ -138,7 +138,9 @@ export interface HostWorld extends World {
    * lost. Absent where a call never sees other writes.
    */
   awaitSync?(ref: ObjectRef): Promise<void>;
-  /** Limits how long a replay waits for a branch of unchanged code. Default: the method's timeout. */
+  /**
+   * Limits how long a replay waits for a branch of unchanged code. Default: the method's timeout.
+   */
   readonly replayPauseMsMax?: number;
   /** Whether a method of another class is known to be readonly. Calls nothing. */
   isReadonly?(ref: ObjectRef, method: string): Promise<boolean>;

@@ -28,7 +28,9 @@ export function assertQueuedCalls(count: number): void {
   if (count > LATER_MAX) throw overLimit(new Error(`one write queues at most ${LATER_MAX} calls`));
 }
 
-/** Adds the largest entry and its size to the refusal of a large write. Returns others as they are. */
+/**
+ * Adds the largest entry and its size to the refusal of a large write. Returns others as they are.
+ */
 export function withSizes(error: unknown, batch: Batch): unknown {
   if (!(error instanceof ObjectError) || !isLimitError(error.cause)) return error;
   const parts = Object.entries(batch.set ?? {}).map(([key, value]) => ({

@@ -63,7 +63,9 @@ export class CallRecords {
     }
   }
 
-  /** Stores all that must be durable before the effect of any task; undefined if nothing is left. */
+  /**
+   * Stores all that must be durable before the effect of any task; undefined if nothing is left.
+   */
   start(task: Task, name: string, facts: () => StepFacts): Promise<void> | undefined {
     const { call, label, argument } = task;
     const journal = this.#journal;

@@ -189,7 +189,9 @@ export class Journal {
     return last === undefined ? this.#flushing : this.#flushWith(last);
   }
 
-  /** Stores the staged records by themselves, unless another record takes them along in this turn. */
+  /**
+   * Stores the staged records by themselves, unless another record takes them along in this turn.
+   */
   flushSoon(): void {
     const [first] = this.#staged;
     if (first === undefined) return;

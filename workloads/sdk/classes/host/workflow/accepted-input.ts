@@ -12,7 +12,9 @@ import { RESERVED_PREFIX } from "../steps/options.ts";
 const NAME = `${RESERVED_PREFIX}input`;
 /** The schema has left the argument as it was. */
 const RAW = "raw";
-/** No record can hold the parsed argument, such as an instance of a class, so each attempt parses. */
+/**
+ * No record can hold the parsed argument, such as an instance of a class, so each attempt parses.
+ */
 const PARSE = "parse";
 
 /** Returns the argument for the method. `parse` applies the schema of the running code. */

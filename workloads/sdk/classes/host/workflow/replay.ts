@@ -239,7 +239,9 @@ export class Replay {
     return this.#waits.has(number) || this.#late.size > 0 || this.#added.length > 0;
   }
 
-  /** Releases what need not be held any longer. `idleMs` is how long the method has been at rest. */
+  /**
+   * Releases what need not be held any longer. `idleMs` is how long the method has been at rest.
+   */
   #review(idleMs = 0): void {
     const { run } = this.#parts;
     this.#stopTick?.();
