@@ -39,7 +39,6 @@ import { functionLimits } from "#workloads/platform/incoming/index.ts";
 import { inSpan, isTracing, statusError } from "#workloads/platform/tracing/index.ts";
 
 import { Admission, type Admit, type ClassTrust } from "./admission.ts";
-import type { Caller } from "./caller.ts";
 import { checkHandlerOf } from "./check.ts";
 import { FunctionError, isUndecided, MethodFailure, needsRollout, StorageFull } from "./errors.ts";
 import type { Answer, FunctionHandler, FunctionHandlers, Invocation } from "./handlers.ts";
