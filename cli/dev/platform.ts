@@ -4,6 +4,7 @@ import { create } from "@bufbuild/protobuf";
 
 import { errorMessage, type Logger } from "#api/base/index.ts";
 import { CollectionSpecSchema, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { qualifyTarget } from "#api/oaas/v1alpha1/function-spec.funcs.ts";
 import type { OPackageClass, DurableCalls, OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 import {
   GATEWAY_ENV,
@@ -12,6 +13,7 @@ import {
 } from "#api/workload/oaas/programs/gateway.ts";
 import { ODGM_ENV, parseOdgmEnv } from "#api/workload/oaas/programs/odgm.ts";
 import { parseClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
+import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import { startGateway, type Embedding, type Gateway } from "#workloads/gateway/program.ts";
 import { RouteTable } from "#workloads/gateway/routing/table.ts";
 import { startOdgm, type RunningOdgm } from "#workloads/odgm/process/odgm.ts";
@@ -245,7 +247,11 @@ class Routes {
   #classJsonOf({ collection, resolvedClassJson }: CollectionSpec): string {
     const name = collection.slice(collection.lastIndexOf(".") + 1);
     const files = this.#files.get(name);
-    const { timers, events } = this.#timed.find((cls) => cls.name === name) ?? {};
+    const { timers: declared, events } = this.#timed.find((cls) => cls.name === name) ?? {};
+    const timers = declared?.map((timer) => ({
+      ...timer,
+      target: qualifyTarget(timer.target, packageOf(collection)),
+    }));
     const { indexes } = parseClassSettings(resolvedClassJson) ?? {};
     const allow = this.#rules === "open" ? undefined : {};
     const json = JSON.stringify({ allow, ...files, indexes, timers, events });

@@ -75,6 +75,15 @@ export function parseClassRef(ref: string, ownPackage: string): PackageMember {
   return { package: ref.slice(0, dot), name: ref.slice(dot + 1) };
 }
 
+/** The target of a trigger or timer, with the wire name of its class. */
+export function qualifyTarget<T extends { readonly class?: string }>(
+  target: T,
+  ownPackage: string,
+): T {
+  if (target.class === undefined) return target;
+  return { ...target, class: wireClassId(parseClassRef(target.class, ownPackage)) };
+}
+
 /**
  * Parses "function" or "package/function" relative to `ownPackage`. Function names may contain
  * dots.

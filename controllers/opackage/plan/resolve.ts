@@ -11,7 +11,12 @@ import type {
   PackageMember,
   ResolvedClass,
 } from "#api/oaas/v1alpha1/index.ts";
-import { parseClassRef, parseFunctionRef, wireClassId } from "#api/oaas/v1alpha1/index.ts";
+import {
+  parseClassRef,
+  parseFunctionRef,
+  qualifyTarget,
+  wireClassId,
+} from "#api/oaas/v1alpha1/index.ts";
 import { nonEmpty, present } from "#controllers/objects/index.ts";
 
 import { hashOf } from "./digest.ts";
@@ -103,7 +108,7 @@ export function resolveClass(
       (body) => body.triggers,
       (trigger, cls) => ({
         ...trigger,
-        target: qualifyTarget(trigger.target, cls),
+        target: qualifyTarget(trigger.target, cls.package),
       }),
     ),
     timers: merge.list(
@@ -112,7 +117,7 @@ export function resolveClass(
       (body) => body.timers,
       (timer, cls) => ({
         ...timer,
-        target: qualifyTarget(timer.target, cls),
+        target: qualifyTarget(timer.target, cls.package),
       }),
     ),
   });
@@ -238,11 +243,6 @@ function qualifyBinding(
       ? {}
       : { outputClass: wireClassId(parseClassRef(binding.outputClass, cls.package)) }),
   };
-}
-
-function qualifyTarget<T extends { readonly class?: string }>(target: T, cls: DeclaredClass): T {
-  if (target.class === undefined) return target;
-  return { ...target, class: wireClassId(parseClassRef(target.class, cls.package)) };
 }
 
 /** The class as its runtimes get it: with the caller settings of the package that deploys it. */

@@ -26,6 +26,7 @@ import {
   readDeadLetters,
   readEvents,
   readTimers,
+  parseRules,
   rulesText,
 } from "./index.ts";
 
@@ -316,4 +317,10 @@ describe("the trace of an event", () => {
       0, 0, 0,
     ]);
   });
+});
+
+it("a trigger calls a collection whose name has no package", () => {
+  const target = { class: "audit", function: "note" };
+  const triggers = [{ name: "t", source: { key: "k", events: [] }, target }];
+  expect(parseRules(rulesText("shop.Cart", { triggers }))?.data[0]?.target.cls).toBe("audit");
 });

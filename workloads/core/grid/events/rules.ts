@@ -62,7 +62,7 @@ export function parseRules(text: string): EventRules | undefined {
 /** The target that a trigger or timer of this class calls. */
 export function eventTarget(cls: string, target: TriggerTarget): EventTarget {
   return {
-    cls: targetClassOf(cls, target),
+    cls: target.class ?? cls,
     partition: target.partition ?? 0,
     object: target.object,
     fn: target.function,
@@ -161,9 +161,4 @@ function objectTarget(target: ObjectTarget): EventTarget {
     fn: target.fnId,
     options: { ...target.reqOptions },
   };
-}
-
-/** A name without a package means a class of the same package. */
-function targetClassOf(own: string, { class: name = own }: TriggerTarget): string {
-  return name.includes(".") ? name : own.slice(0, own.lastIndexOf(".") + 1) + name;
 }

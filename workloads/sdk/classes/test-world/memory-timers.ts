@@ -1,6 +1,8 @@
 // The timers of a TestWorld's classes, which fire as its virtual time passes.
 import type { Timer } from "#api/oaas/v1alpha1/class-spec.ts";
+import { qualifyTarget } from "#api/oaas/v1alpha1/function-spec.funcs.ts";
 import { nextDue, parseSchedule } from "#api/oaas/v1alpha1/schedule.ts";
+import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import {
   eventCallKey,
   eventPayload,
@@ -45,7 +47,7 @@ function startTimer(host: TimersHost, cls: string, timer: Timer, number: number)
   const { name } = timer;
   const label = `timer ${name} of ${cls}`;
   const next = scheduleOf(label, timer);
-  const target = eventTarget(cls, timer.target);
+  const target = eventTarget(cls, qualifyTarget(timer.target, packageOf(cls)));
   const refusal = host.refusalOf(target.cls, target.fn, target.object !== undefined);
   if (refusal !== undefined) throw new Error(`${label}: ${refusal}`);
   const ref = ObjectRef.from(target.cls, 0, target.object ?? "none");
