@@ -7,10 +7,17 @@
 // its chain, and a chain only ever goes from the first to the second.
 import { hash } from "node:crypto";
 
+import { fromBinary } from "@bufbuild/protobuf";
+
+import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
 import { parseKeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
 import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
-import { findInvocation, type CallKey } from "#workloads/core/grid/invocations/index.ts";
+import {
+  findInvocation,
+  type CallKey,
+  type Invocation,
+} from "#workloads/core/grid/invocations/index.ts";
 
 import type { DataCall } from "../../base/call.ts";
 import { memberClock } from "../../base/member-clock.ts";
@@ -58,8 +65,10 @@ export function callKeysOf(
   const own = { id: idOf(key), fingerprint: invocationFingerprint(method, request) };
   // The key of a send or an alarm is random, or else stems from a seed.
   const isDelivery = isSend(headers) || headers[ORIGIN_HEADER] === "alarm";
-  const { first, derived = isDelivery ? { key: "", isSeeded: true } : undefined } =
-    parseKeyAliases(headers);
+  const { first, derived = isDelivery ? { key: "", isSeeded: true } : undefined } = parseKeyAliases(
+    headers,
+    () => fromBinary(ObjectInvocationRequestSchema, request).options,
+  );
   const firstId = first === undefined ? undefined : idOf(first);
   if (firstId !== undefined && known(firstId) === own.fingerprint && known(own.id) === undefined) {
     return { ...own, id: firstId };
@@ -72,17 +81,29 @@ export function callKeysOf(
   // The key covers the argument, so a retry in another order takes the fingerprint of its record.
   const begun = known(id);
   const fingerprint = begun ?? own.fingerprint;
-  if (id === own.id) return { id, fingerprint, keyTerms: { hasCanonicalKeys: true, seed } };
+  const keyTerms = { hasCanonicalKeys: !derived.isSeeded, seed };
+  if (id === own.id) return { id, fingerprint, keyTerms };
   const staysRaw = (): boolean =>
     !format.has("seeds") || (known(own.id) ?? known(noteIdOf(own, 0))) !== undefined;
   if (begun === undefined && staysRaw()) return { ...own, otherId: id };
-  const keyTerms = { hasCanonicalKeys: true, seed, rawId: key };
-  return { id, fingerprint, otherId: own.id, keyTerms };
+  return { id, fingerprint, otherId: own.id, keyTerms: { ...keyTerms, rawId: key } };
 }
 
 /** The terms of a call whose request is not stored; undefined below call format 3. */
 export function keyTermsOf(call: KeyedCall): KeyTerms | undefined {
   return call.keyTerms && call.invocations.format.has("seeds") ? call.keyTerms : undefined;
+}
+
+/**
+ * The terms of a call whose request is stored. A client may queue an ordinary call whose
+ * synchronous run has left no record, so both must give their nested calls the same keys.
+ */
+export function storedKeyTermsOf(
+  stored: Pick<Invocation, "durable" | "origin" | "seed">,
+): KeyTerms {
+  const { durable, origin, seed } = stored;
+  const isClients = durable === undefined && origin === "client";
+  return { seed, hasCanonicalKeys: seed !== undefined && isClients };
 }
 
 /**

@@ -20,7 +20,7 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import { memberClock } from "../../base/member-clock.ts";
-import { keyTermsOf, notesHeadOf } from "./call-keys.ts";
+import { keyTermsOf, notesHeadOf, storedKeyTermsOf } from "./call-keys.ts";
 import { mustStayPending } from "./letter-room.ts";
 import { withPrincipal } from "../../meta/principals.ts";
 import { effectsOutdated, type CallEffects } from "../../shards/invocations.ts";
@@ -119,7 +119,7 @@ export function attemptJob(
   const own = queued === undefined ? call.headers : withPrincipal(call.headers, queued.principal);
   const headers = run?.turn && stage ? run.turn.headers(own, stage.tokenText) : own;
   const isNested = call.hasNestedCaller === true || isFromTrustedTurn(call.headers);
-  const keys = stored.work === undefined ? keyTermsOf(call) : { seed: stored.seed };
+  const keys = stored.work === undefined ? keyTermsOf(call) : storedKeyTermsOf(stored);
   return jobOf(
     { ...call, request: withPresentPartition(call, queued?.request ?? call.request) },
     headers,

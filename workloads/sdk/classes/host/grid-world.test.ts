@@ -57,10 +57,17 @@ async function against(
   use: (world: GridWorld) => Promise<unknown>,
   details?: FailureFields["details"],
 ) {
-  const requests: { key: unknown; seal: unknown }[] = [];
-  const invokeObj = (_request: unknown, call: { header(name: string): unknown }) => {
+  const requests: { key: unknown; seal: unknown; mark: unknown }[] = [];
+  const invokeObj = (
+    { options }: { options: Record<string, string> },
+    call: { header(name: string): unknown },
+  ) => {
     const reason = reasons[requests.length];
-    requests.push({ key: call.header(IDEMPOTENCY_HEADER), seal: call.header(SEAL_HEADER) });
+    requests.push({
+      key: call.header(IDEMPOTENCY_HEADER),
+      seal: call.header(SEAL_HEADER),
+      mark: options["oprc-key"],
+    });
     const answer = create(InvocationResponseSchema, { payload: Buffer.from("7") });
     if (reason === undefined) return Promise.resolve(answer);
     const code = reasonRow(reason)?.code ?? status.DEADLINE_EXCEEDED;
@@ -79,6 +86,15 @@ async function against(
 }
 
 const BILL = ObjectRef.from("shop.Bill", 0, "anna");
+
+it("a call to another package repeats the mark of its derived key as an option", async () => {
+  const aliases = { derived: { key: "d-1", isSeeded: true } };
+  const { requests } = await against([], async (world) => {
+    for (const ref of [BILL, ObjectRef.from("bank.Account", 0, "anna")])
+      await world.invoke(ref, "add", 1, "k", undefined, aliases);
+  });
+  expect(requests.map(({ mark }) => mark)).toEqual([undefined, "~s*"]);
+});
 
 it.each([
   { reasons: ["DEADLINE_EXCEEDED", "DEADLINE_EXCEEDED", "DEADLINE_EXCEEDED"], want: "7" },

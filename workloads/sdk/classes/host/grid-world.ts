@@ -21,7 +21,11 @@ import {
 } from "#api/gen/oprc-invoke_pb.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
 import { CANCEL_POLL_MS, type OpenStep } from "#api/workload/oaas/calls/attempts.ts";
-import { renderKeyAliases, type KeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
+import {
+  renderKeyAliases,
+  renderKeyOptions,
+  type KeyAliases,
+} from "#api/workload/oaas/calls/derived-keys.ts";
 import { READONLY_HEADER, RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { NOTICES_HEADER } from "#api/workload/oaas/calls/suspects.ts";
@@ -30,6 +34,7 @@ import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import {
   CONSISTENCY_HEADER,
   IDEMPOTENCY_HEADER,
+  packageOf,
   PREFER_HEADER,
   renderSeal,
   SEAL_HEADER,
@@ -355,12 +360,14 @@ export class GridWorld implements HostWorld {
     { key = randomUUID(), aliases = {}, signal, headers: more = {}, onAnswer }: Sending,
   ): Promise<InvocationResponse> {
     const argument = encodeArgument(payload, method, (message) => this.warn(message, ref));
+    const isOutside = packageOf(ref.cls) !== packageOf(this.#options.class);
     const request = create(ObjectInvocationRequestSchema, {
       clsId: ref.cls,
       partitionId: ref.partition,
       objectId: ref.id,
       fnId: method,
-      ...argument,
+      payload: argument.payload,
+      options: { ...argument.options, ...(isOutside && renderKeyOptions(aliases)) },
     });
     const plain = { ...handedOn(), ...this.#options.headers, ...more };
     let headers: Readonly<Record<string, string>> = {

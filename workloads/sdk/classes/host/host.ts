@@ -359,7 +359,8 @@ function bindOwn(what: MethodCall, object: object, attempt: Attempt, own: Own | 
       attempt.run.dependsOnCaller = true;
       return call.caller;
     },
-    callId: call.id,
+    // A rerun may be the first under the derived key, and its author relies on one id.
+    callId: call.terms?.rawId ?? call.id,
     step: attempt.step,
     emit: (value) => attempt.emit(value),
   });

@@ -91,15 +91,16 @@ export function keysOf(
     const key = `${identity}.${call}.${count(call)}`;
     if (source === undefined) return { key, aliases: { first } };
     const equal = uuidOf([...source, target.cls, target.id, method, canonicalJson(json)]);
-    const derived = { key: `${equal}-${count(equal)}`, isSeeded: terms.seed !== undefined };
+    const derived = { key: `${equal}-${count(equal)}`, isSeeded: !terms.hasCanonicalKeys };
     return { key, aliases: { first, derived } };
   };
 }
 
 /** The parts from which an ordinary call derives keys; undefined if it has only raw keys. */
 function sourceOf({ world, ref, name, call }: MethodCall): readonly string[] | undefined {
-  if (call.terms?.seed !== undefined) return [call.terms.seed];
-  if (call.terms?.hasCanonicalKeys !== true || call.id === undefined) return undefined;
+  const { hasCanonicalKeys, seed } = call.terms ?? {};
+  if (hasCanonicalKeys !== true) return seed === undefined ? undefined : [seed];
+  if (call.id === undefined) return undefined;
   // Clients of two namespaces may choose one key, and their calls may reach one target.
   return [world.namespace, ref.cls, ref.id, name, call.id];
 }
