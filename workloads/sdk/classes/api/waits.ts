@@ -107,7 +107,9 @@ export function until<Argument, Result>(
  *   @method({ workflow: true })
  *   async ship() {
  *     const delivery = remote<Courier>("shop.Courier", this.ref.id).deliver();
- *     await Promise.race([delivery, sleep("deadline", { after: 86_400_000 })]);
+ *     const deadline = sleep("deadline", { after: 86_400_000 });
+ *     // The race throws if this workflow is interrupted. Only the child knows what has happened.
+ *     await Promise.allSettled([Promise.race([delivery, deadline])]);
  *     await interrupt(delivery);
  *     return await delivery;
  *   }

@@ -152,6 +152,16 @@ describe("a workflow combines", () => {
     expect([await notes(), await notes("a")]).toEqual([["ben", "ben"], ["awake"]]);
   });
 
+  it("a lone wait with the loser of an earlier race, which it awaits", async () => {
+    const { world, notes } = await started(async (self, step) => {
+      const slow = step("slow", () => delay(50)).then(() => self.note("slow"));
+      await Promise.race([self.note("quick"), slow]);
+      return await until("true", self.has, { argument: "quick" });
+    });
+    await world.pass();
+    expect(await notes()).toEqual(["quick", "slow", "quick"]);
+  });
+
   it("events by their time, although one attempt finds them all", async () => {
     let isDown = true;
     const { world, notes } = await started(async (_, step) => {
@@ -196,6 +206,18 @@ describe("an interruption", () => {
     await world.pass().then(stop);
     await world.pass(DAY);
     expect(await notes()).toEqual([["finished", "Interrupted", "Interrupted"]]);
+  });
+
+  it("keeps the outcome of a child with a deadline, written as in the guide", async () => {
+    const { world, notes, stop } = await started(async () => {
+      const delivery = child("a").stubborn();
+      await Promise.allSettled([Promise.race([delivery, nap("deadline", 9)])]);
+      await interrupt(delivery);
+      return await delivery;
+    });
+    await world.pass().then(stop);
+    await world.pass(DAY);
+    expect(await notes()).toEqual(["finished"]);
   });
 
   it("aborts the signal of a running step, which is not retried", async () => {

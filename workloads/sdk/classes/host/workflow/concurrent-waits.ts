@@ -45,6 +45,13 @@ export class ConcurrentWaits implements WaitRules {
    * compensation, which an interruption must not refuse.
    */
   #hasFailed = false;
+  /** Whether the latest outcome was that of a step or call. */
+  #isAfterEffect = false;
+  /**
+   * A lone wait that follows the winner of a race. It begins when the losing steps have ended, so
+   * that the code after it cannot overtake them. A request that is made together with it unsets it.
+   */
+  #afterRace: Request | undefined;
   /** Set by the first step or call of a later attempt. */
   #caughtUp: Promise<void> | undefined;
 
@@ -161,16 +168,25 @@ export class ConcurrentWaits implements WaitRules {
     const isRefused = isPending && isNew && around === undefined && !this.#hasFailed;
     const known = callee && Promise.withResolvers<void>();
     const request = { task, slot, wait, isWait, epoch: this.#epoch, isRefused, known };
+    if (this.#afterRace?.epoch === this.#epoch && around === undefined) this.#afterRace = undefined;
+    else if (isWait && this.#hasOnlyLosers) this.#afterRace = request;
     this.#requests.set(task.site, request);
     this.interruption.requests.set(slot, request);
     this.#waker.progress(isWait);
     return request;
   }
 
-  #close({ slot, known, task }: Request, hasFailed: boolean): void {
+  get #hasOnlyLosers(): boolean {
+    const open = [...this.interruption.requests.values()];
+    const isLoser = ({ isWait, epoch }: OpenRequest): boolean => !isWait && epoch < this.#epoch;
+    return this.#isAfterEffect && open.length > 0 && open.every(isLoser);
+  }
+
+  #close({ slot, known, task, isWait }: Request, hasFailed: boolean): void {
     known?.resolve();
     this.interruption.requests.delete(slot);
     this.#epoch += 1;
+    this.#isAfterEffect = !isWait;
     this.#hasFailed ||= hasFailed && task.around === undefined;
     this.#waker.progress(false);
   }
@@ -183,6 +199,8 @@ export class ConcurrentWaits implements WaitRules {
   }
 
   async #wait(task: Task, { kind, name, atMs, afterMs, check }: Wait): Promise<unknown> {
+    const isHeld = (): boolean => this.#afterRace?.slot === name && !this.#inbox.mark(startMarkOf(name));
+    if (isHeld()) await this.#waker.awaitRunning(isHeld);
     const rest: Rest = { task, start: { kind, name, atMs, afterMs, isPolled: false }, check };
     const turn = await this.#waker.rest(rest);
     await turn.begun;

@@ -58,6 +58,8 @@ export class Waker {
   /** Set while an idle workflow has patience. */
   #stopPatience: (() => void) | undefined;
   #isClosed = false;
+  /** Called at each change. Set by `awaitRunning`. */
+  #onChange: (() => void) | undefined;
 
   constructor(parts: WakerParts) {
     this.#parts = parts;
@@ -96,6 +98,7 @@ export class Waker {
 
   /** Asks for a round. */
   changed(): void {
+    this.#onChange?.();
     if (!this.#isListening || this.#isClosed) return;
     this.#isStale = true;
     this.#rounds ??= this.#context.runInAsyncScope(() => this.#runRounds());
@@ -107,6 +110,15 @@ export class Waker {
     await this.#rounds;
     await this.#turns;
     await this.#parts.steps.delivered();
+  }
+
+  /** Resolves when all tasks rest but the calling one, or `isNeeded` fails. One caller at a time. */
+  async awaitRunning(isNeeded: () => boolean): Promise<void> {
+    await setImmediate();
+    while (isNeeded() && this.#parts.steps.openCount > this.size + 1) {
+      await new Promise<void>((resolve) => (this.#onChange = resolve));
+      await setImmediate();
+    }
   }
 
   /** Halts the rests of a method or step that has ended. Their children go on. */
