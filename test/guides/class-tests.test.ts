@@ -58,6 +58,20 @@ it("oaas test passes the test of platform-tests.md", async () => {
   expect(stdout).toContain("only its owner opens a wallet");
 }, 120_000);
 
+it("the fan-out of workflows.md makes more calls than one workflow may, each once", async () => {
+  const guide = await readFile(join(ROOT, "docs/guides/workflows.md"), "utf8");
+  const source = readBlocks(guide).find(({ info }) => info === "mailing.ts")?.text ?? "";
+  const test = `import { TestWorld } from "oaas";
+    import Mailing from "./mailing.ts";
+    const world = new TestWorld({ "t.Mailing": Mailing });
+    await world.object("t.Mailing", "a").invoke("run", { from: 0, to: 1_050 });
+    const mails = world.lines.map(({ message }) => message);
+    console.log(mails.length + " mails to " + new Set(mails).size);`;
+  await writeFile(join(folder, "mailing.ts"), source);
+  await writeFile(join(folder, "mailing.test.ts"), test);
+  expect((await oaasTest("mailing.test.ts")).stdout).toContain("1050 mails to 1050");
+}, 120_000);
+
 it.each([
   ["workflows", "booking", "only an approved booking is confirmed"],
   ["queries", "ticket", "unpaid tickets are found by their day"],

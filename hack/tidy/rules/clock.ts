@@ -13,7 +13,6 @@ const READERS: Readonly<Record<string, readonly string[]>> = {
     "events/",
     "inspect/",
     "invoke/",
-    "serve/attempt-polls.ts",
     "serve/invocation-lookup.ts",
     "shards/basic/",
     "shards/local-events.ts",

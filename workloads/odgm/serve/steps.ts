@@ -46,7 +46,7 @@ import type { Member } from "../member/member.ts";
 import { withQueuingPrincipal } from "../meta/principals.ts";
 import { withWriteTrace } from "../meta/stored-trace.ts";
 import type { CallStreams } from "../watch/call-streams.ts";
-import { awaitChange, awaitNews } from "./attempt-polls.ts";
+import { awaitChange, awaitNews } from "../invoke/durable/attempt-polls.ts";
 import { checkedLater } from "./decode.ts";
 import { stagingToken } from "./staged-data.ts";
 

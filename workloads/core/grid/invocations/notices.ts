@@ -1,6 +1,5 @@
 // Stores the marks of workflows (api/workload/oaas/calls/marks.ts), and queues the notices of their
-// children. A notice only says that a result can be fetched, so a repeated or false one is
-// harmless.
+// children. A notice only says that a result can be fetched, so a repeated or false one is safe.
 import { STEPS_MAX } from "#api/workload/oaas/calls/durable.ts";
 import { encodeMark, INTERRUPTION_MARK, renderStart } from "#api/workload/oaas/calls/marks.ts";
 import type { OpenWaits } from "#api/workload/oaas/calls/workflows.ts";

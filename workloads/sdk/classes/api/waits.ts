@@ -90,10 +90,10 @@ export function until<Argument, Result>(
 }
 
 /**
- * Interrupts a child workflow, and resolves when that request is stored. `child` is the very
- * promise that its call has returned. It still settles with the child's real outcome: {@link
- * Interrupted}, or whatever the child returns or throws instead. A call that has ended or is no
- * workflow is not affected. The workflow fails for any other promise.
+ * Interrupts a child workflow, and resolves when that is stored. `child` is the very promise
+ * that its call has returned. It still settles with the child's real outcome: {@link Interrupted},
+ * or whatever the child returns or throws instead. A call that has ended or is no workflow is not
+ * affected. The workflow fails for any other promise.
  *
  * @example
  * ```ts

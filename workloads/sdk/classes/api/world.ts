@@ -168,7 +168,7 @@ export interface HostWorld extends World {
    * inspected.
    */
   reportOpen?(ref: ObjectRef, callId: string, open: readonly OpenStep[]): Promise<void>;
-  /** Marks the starts of waits, or else resolves when one may be over. Absent without workflows. */
+  /** Marks the starts of waits, or resolves when one may be over. Absent without workflows. */
   awaitNews?(ref: ObjectRef, callId: string, poll: NewsPoll): Promise<PolledNews>;
   /** Replaces the real time for which an idle workflow goes on before it suspends. */
   readonly patienceMs?: number;

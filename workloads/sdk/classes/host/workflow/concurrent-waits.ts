@@ -199,7 +199,8 @@ export class ConcurrentWaits implements WaitRules {
   }
 
   async #wait(task: Task, { kind, name, atMs, afterMs, check }: Wait): Promise<unknown> {
-    const isHeld = (): boolean => this.#afterRace?.slot === name && !this.#inbox.mark(startMarkOf(name));
+    const isHeld = (): boolean =>
+      this.#afterRace?.slot === name && !this.#inbox.mark(startMarkOf(name));
     if (isHeld()) await this.#waker.awaitRunning(isHeld);
     const rest: Rest = { task, start: { kind, name, atMs, afterMs, isPolled: false }, check };
     const turn = await this.#waker.rest(rest);

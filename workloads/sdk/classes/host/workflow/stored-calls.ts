@@ -14,9 +14,7 @@ export function watchingStored<T>(onStored: OnStored, call: () => T): T {
   return listeners.run(onStored, call);
 }
 
-/**
- * Reports such an answer to the nested call that is being made. The promise may reject with Halt.
- */
+/** Reports such an answer to the running nested call. The promise may reject with Halt. */
 export function reportStored(announces: boolean): Promise<void> | undefined {
   return listeners.getStore()?.(announces);
 }

@@ -112,7 +112,7 @@ export class Waker {
     await this.#parts.steps.delivered();
   }
 
-  /** Resolves when all tasks rest but the calling one, or `isNeeded` fails. One caller at a time. */
+  /** Resolves when all other tasks rest, or `isNeeded` fails. One caller at a time. */
   async awaitRunning(isNeeded: () => boolean): Promise<void> {
     await setImmediate();
     while (isNeeded() && this.#parts.steps.openCount > this.size + 1) {

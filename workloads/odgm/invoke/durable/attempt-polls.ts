@@ -12,13 +12,13 @@ import { findPendingCall, readMarks } from "#workloads/core/grid/invocations/ind
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import { GrpcFailure, type Responder } from "#workloads/platform/index.ts";
 
-import type { Cancel } from "../base/call.ts";
-import { guarded, refuse } from "../base/errors.ts";
-import { memberClock } from "../base/member-clock.ts";
-import { nodeTimers } from "../base/timers.ts";
-import { superseded } from "../invoke/durable/durable-call.ts";
-import type { RunningAttempt } from "../invoke/durable/stages.ts";
-import type { ShardInvocations } from "../shards/invocations.ts";
+import type { Cancel } from "../../base/call.ts";
+import { guarded, refuse } from "../../base/errors.ts";
+import { memberClock } from "../../base/member-clock.ts";
+import { nodeTimers } from "../../base/timers.ts";
+import { superseded } from "./durable-call.ts";
+import type { RunningAttempt } from "./stages.ts";
+import type { ShardInvocations } from "../../shards/invocations.ts";
 
 const POLLS_MAX = 64;
 /** A running attempt checks its open conditions at this interval. */
@@ -54,9 +54,7 @@ export function awaitChange(running: RunningAttempt, waitMs: number, answer: () 
   return leave;
 }
 
-/**
- * Serves `await_news` of oaas.ListStepsRequest. A poll with starts is answered with their marks.
- */
+/** Serves `await_news` of oaas.ListStepsRequest. A poll with starts gets their marks at once. */
 export function awaitNews(poll: NewsPoll, json: string, respond: Responder): Cancel {
   const { running, invocations, object: place } = poll;
   const { id, number: attempt } = running;
