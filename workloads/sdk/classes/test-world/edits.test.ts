@@ -191,7 +191,6 @@ describe("a waiting workflow goes on by itself after", () => {
       "another argument inside a step": [{ call: inStep({ note: "" }) }, { call: inStep({}) }],
       "another order of keys": [{ call: ({ stock }) => stock.take({ count: 1, sku: "tea" }) }],
       "a removed step": [{ steps: ({ act }) => act("charge") }],
-      "a removed step with a call in it": [{ call: () => null }, { call: inStep({}) }],
       "added readonly calls": [
         { first: ({ stock, self }) => stock.count().then(() => self.never()) },
       ],
@@ -307,6 +306,27 @@ describe("edits keep their effects apart:", () => {
         [inTurn(({ self }) => until("a", self.never)), inTurn(last)],
         [],
         'changed("ship")',
+      ],
+      "a call moves out of a removed step": [
+        [inTurn(inStep({}), "a"), inTurn("a", call)],
+        [TAKE],
+        'changed("without take")',
+      ],
+      "a marker mends that move": [
+        [
+          inTurn(inStep({}), "a"),
+          inTurn(
+            guarded("without take", () => null, inStep({})),
+            "a",
+            guarded("without take", call, last),
+          ),
+        ],
+        [TAKE, "ship"],
+      ],
+      "the suggested marker is a new one": [
+        [inTurn(inStep({}), "a"), inTurn(inStep({}), call, "a")],
+        [TAKE],
+        'changed("take 2")',
       ],
       "a skipped step is restored": [
         [inTurn(audit, "a"), inTurn("a", "b"), inTurn(audit, "a", "b", last)],

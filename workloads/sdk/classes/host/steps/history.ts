@@ -22,7 +22,7 @@ export const NEVER = Number.MAX_SAFE_INTEGER;
  * - failing: a step has no outcome, but failed tries or inner tasks.
  * - finished: a step or wait has an outcome, or a call has ended without writing.
  * - open: a wait or a nested call has begun.
- * - written: a nested call that may write, or a send, has taken effect.
+ * - written: a nested call that may write, or a send, has taken effect; or a step contains one.
  */
 const STATES = ["unsent", "failing", "finished", "open", "written"] as const;
 
@@ -84,6 +84,14 @@ export class History {
     return [...this.#writes.values()].filter(({ record }) => !this.#isInClosedStep(record));
   }
 
+  /** A name for a new marker that begins with `name`, and that no step or marker has. */
+  freeMarker(name: string): string {
+    for (let count = 1; ; count += 1) {
+      const marker = count === 1 ? name : `${name} ${count}`;
+      if (!this.#tasks.has(marker) && !this.#journal.get(hiddenNameOf("?", marker))) return marker;
+    }
+  }
+
   /** Leaves a task out. Its record answers no task that comes after the result `before`. */
   skip({ slot, name }: PastTask, before: number): void {
     const mark = { kind: "retried", note: "", json: String(before), skips: name } as const;
@@ -139,7 +147,15 @@ export class History {
     this.#add({ slot: slotOf(name), name, record, state, number, argument: record.argument });
     if (within === undefined || state === "unsent") return;
     const step = { kind: "tried", note: "", json: "null", role: "step", revision } as const;
-    this.#add({ slot: within, name: within, record: step, state: "failing", number });
+    // Skipping a step would hide its writes, which the edit may have moved elsewhere.
+    const hasWritten = state === "written" || state === "open";
+    this.#add({
+      slot: within,
+      name: within,
+      record: step,
+      state: hasWritten ? "written" : "failing",
+      number,
+    });
   }
 
   #add(past: PastTask): void {

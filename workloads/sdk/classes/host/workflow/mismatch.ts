@@ -1,7 +1,7 @@
 // Explains how the code differs from the records of a call, and which line mends that.
 import { isOaaSError } from "../../errors.ts";
 import { sourceOf } from "../failure.ts";
-import { isTwin, titleOf, type PastTask } from "../steps/history.ts";
+import { isTwin, titleOf, type History, type PastTask } from "../steps/history.ts";
 import { RESERVED_PREFIX } from "../steps/options.ts";
 import type { Task } from "../steps/task.ts";
 
@@ -35,9 +35,13 @@ export function pastNameOf(past: PastTask): string {
 }
 
 /** The workflow has asked for a task that has no record, before it has reached the missing ones. */
-export function addedTask(method: string, task: Task, missing: readonly PastTask[]): CodeChanged {
+export function addedTask(method: string, task: Task, history: History): CodeChanged {
+  const missing = [...history.missing.values()];
   const twin = missing.find((past) => isTwin(task, past));
-  const fix = `write ${lineOf(task)} { the new code } else { the old code, if any }`;
+  // A new bug inside a `try` shows as the first task of its `catch`.
+  const source = sourceOf([task.site]) ?? "there";
+  const revert = `revert the edit if it should not get to ${source}`;
+  const fix = `${revert}, or write ${lineOf(task, history)} { the new code } else { the old code, if any }`;
   const rest = twin === undefined ? "" : ` (${argumentsOf(task, twin)})`;
   const name = twin === undefined ? nameOf(task) : `${nameOf(task)} with another argument`;
   const events = [`has come to ${task.label}${rest}`, `has come to ${name}`] as const;
@@ -47,7 +51,9 @@ export function addedTask(method: string, task: Task, missing: readonly PastTask
 
 /** The workflow has come to the task at which it stopped, but has left out an effect before it. */
 export function removedTask(method: string, task: Task, missing: readonly PastTask[]): CodeChanged {
-  const marker = JSON.stringify(`without ${missing[0]?.record.method ?? "it"}`);
+  const marker = JSON.stringify(
+    `without ${missing[0]?.record.method ?? (missing[0]?.record.role ? missing[0].slot : "it")}`,
+  );
   const line = `if (!(await changed(${marker})))`;
   const fix = `keep the removed code inside ${line} { ... }, or use ${ACCEPT}`;
   return behind(method, [`has come to ${task.label}`, `has come to ${nameOf(task)}`], missing, fix);
@@ -77,10 +83,17 @@ export function changedArgument(method: string, task: Task, twin: PastTask): Cod
 }
 
 /** The workflow has asked for a step that it had skipped at an earlier point. */
-export function movedStep(method: string, { label }: Task): CodeChanged {
-  const fix = `give it another name to run it again, or keep its result with ${ACCEPT}`;
-  const text = `${method} has come to ${label}, which has run before an earlier wait: ${fix}`;
+export function movedStep(method: string, { label, slot }: Task): CodeChanged {
+  const marker = `changed(${JSON.stringify(`move ${slot}`)})`;
+  const fix = `put the old place inside if (!(await ${marker})), and the new one inside if (await ${marker})`;
+  const text = `${method} has come to ${label}, which has run before an earlier wait: ${fix}; or keep its result with ${ACCEPT}`;
   return new CodeChanged(text, text);
+}
+
+/** Describes the choice to run an added task. It may be a missing one under a new name. */
+export function lateRun(task: Task, missing: readonly PastTask[]): string {
+  const names = missing.slice(0, NAMED_MAX).map(pastNameOf).join(", ");
+  return `runs ${nameOf(task)} now, before it has reached ${names}`;
 }
 
 /** The paired call was an added one, because the method also makes the recorded one. */
@@ -107,8 +120,9 @@ function behind(
 }
 
 /** A marker with the name of a step also serves the workflows that the new code has begun. */
-function lineOf({ slot, callee, send }: Task): string {
-  return `if (await changed(${JSON.stringify(callee?.method ?? send?.call?.fn ?? slot)}))`;
+function lineOf({ slot, callee, send }: Task, history: History): string {
+  const marker = history.freeMarker(callee?.method ?? send?.call?.fn ?? slot);
+  return `if (await changed(${JSON.stringify(marker)}))`;
 }
 
 function argumentsOf({ argument }: Task, past: PastTask): string {

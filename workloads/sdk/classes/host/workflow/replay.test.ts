@@ -132,6 +132,22 @@ describe("an accepted workflow repeats no call", () => {
   );
 });
 
+it.concurrent(
+  "one acceptance runs only the added task that its preview has shown",
+  async () => {
+    const { run, effects } = open(true);
+    await run("pay:1 !");
+    const { error } = await run("audit refund:1 pay:1", ACCEPT);
+    expect([effects(), String(error)]).toEqual([
+      "pay audit",
+      expect.stringContaining("revert the"),
+    ]);
+    await run("audit refund:1 pay:1", ACCEPT);
+    expect(effects()).toBe("pay audit refund");
+  },
+  PATIENCE_MS,
+);
+
 describe("--accept-code, for a workflow of an older release,", () => {
   const rows = [
     ["pay:1 ~a", "pay:2 ~a", "gives the call of pay the result", "pay"],
@@ -139,6 +155,12 @@ describe("--accept-code, for a workflow of an older release,", () => {
     ["pay:1 ~a", "~a pay:1", "skips the call of pay", "pay pay"],
     ["pay:1 ~a", "audit pay:1 ~a", 'runs step "audit" now', "pay audit"],
     ["~a pay:1 ~b", "pay:2 ~a pay:1 ~b", "runs the call of pay now", "pay pay"],
+    [
+      "pay:1 mail ~a",
+      "pay:2 email ~a",
+      'then runs step "email" now, before it has reached "mail"',
+      "pay mail email",
+    ],
     ["pay:1 ~a", "pay:1 ~b", 'runs sleep "~b" now', "pay"],
     ["audit ~a ~b", "~a audit ~b", 'gives step "audit" its recorded result', "audit"],
   ] as const;

@@ -26,6 +26,7 @@ import {
   changedArgument,
   earlyEnd,
   insertedCall,
+  lateRun,
   movedStep,
   nameOf,
   pastNameOf,
@@ -36,6 +37,8 @@ import {
 const STUCK_MS = 1_000;
 /** The intervals at which a replay that holds something looks whether the method is at rest. */
 const TICK = { minMs: 2, maxMs: 250 };
+
+const DECISIONS_MAX = 4;
 
 /** Ends a check that has found no mismatch. */
 export class Replayed extends Error {}
@@ -66,8 +69,6 @@ interface Held {
 /** The progress of one attempt through the records of the earlier ones. */
 export class Replay {
   readonly history: History;
-  /** The first choice that `acceptsCode` has caused. */
-  decision: string | undefined;
   /** The number of the result that the method has got last. */
   lastDelivered = 0;
   readonly #what: MethodCall;
@@ -75,11 +76,18 @@ export class Replay {
   readonly #guardsWrites: boolean;
   /** True if the workflow has stopped at a nested call, until it asks for a new task. */
   #isBeforeCall: boolean;
+  /**
+   * Whether an operator has accepted the code. The first effect of a workflow unsets it, because
+   * the preview of that operator has ended there.
+   */
+  #accepts: boolean;
   #position = 0;
   /** The highest number of a delivered result, and of a delivered wait. */
   readonly #passed = { result: 0, wait: 0 };
   /** The numbers of the finished waits that the method has asked for. */
   readonly #waits = new Set<number>();
+  /** The choices that `acceptsCode` has caused. */
+  readonly #decisions = new Set<string>();
   readonly #held = new Set<Held>();
   /** The tasks that run while the replay is behind, until the method has their outcome. */
   readonly #late = new Set<Task>();
@@ -93,10 +101,11 @@ export class Replay {
   #stopTick: (() => void) | undefined;
 
   constructor(what: MethodCall, parts: ReplayParts) {
-    const { holds = false, workflow } = what.call.terms ?? {};
+    const { holds = false, acceptsCode = false, workflow } = what.call.terms ?? {};
     const { kind, name } = workflow?.wait ?? {};
     this.#what = what;
     this.#parts = parts;
+    this.#accepts = acceptsCode;
     this.history = new History(parts.journal, kind === "call" ? undefined : name);
     this.#isBeforeCall = kind === "call";
     this.#guardsWrites = workflow !== undefined || (holds && !readYield(parts.journal));
@@ -110,6 +119,14 @@ export class Replay {
   /** Whether an earlier attempt has run the current code, so that its output is not repeated. */
   get isRepeating(): boolean {
     return this.#isBeforeCall || this.isBehind;
+  }
+
+  /** The first choices that `acceptsCode` has caused, and the last, which may run a task. */
+  get decision(): string | undefined {
+    const all = [...this.#decisions];
+    const more = all.length - DECISIONS_MAX;
+    if (more > 1) all.splice(DECISIONS_MAX - 1, more, `makes ${more} more choices`);
+    return all.length === 0 ? undefined : all.join(", then ");
   }
 
   /** The number of top-level tasks that the method has asked for. */
@@ -130,7 +147,7 @@ export class Replay {
     const { slot, around, role } = task;
     if (role !== "changed" && this.isSkipped(slot) && this.history.pairOf(slot) === undefined) {
       if (!this.#accepts) throw this.#parts.run.abandon(movedStep(this.#what.name, task));
-      this.decision ??= `gives ${nameOf(task)} its recorded result`;
+      this.#decisions.add(`gives ${nameOf(task)} its recorded result`);
       this.history.pair(slot, slot);
     }
     if (around === undefined && role !== "changed") this.#position += 1;
@@ -182,6 +199,7 @@ export class Replay {
 
   /** Called before an effect starts. A check ends here. */
   beginEffect(): void {
+    if (this.#what.options.workflow === true) this.#accepts = false;
     this.#paired = [];
     if (this.#what.call.terms?.isCheck === true) throw this.#parts.run.abandon(new Replayed());
   }
@@ -198,10 +216,6 @@ export class Replay {
   /** Abandons the run. `event` says what the method has done instead of reaching the records. */
   park(event: string, cause?: unknown): Halt {
     return this.#parts.run.abandon(earlyEnd(this.#what.name, event, this.#missing, cause));
-  }
-
-  get #accepts(): boolean {
-    return this.#what.call.terms?.acceptsCode === true;
   }
 
   get #missing(): readonly PastTask[] {
@@ -350,7 +364,7 @@ export class Replay {
 
   #acceptSkips(removed: readonly PastTask[], before: number): void {
     for (const past of removed) {
-      this.decision ??= `skips ${pastNameOf(past)}`;
+      this.#decisions.add(`skips ${pastNameOf(past)}`);
       this.history.skip(past, before);
     }
   }
@@ -366,7 +380,7 @@ export class Replay {
       const isTop = task.around === undefined && this.isBehind;
       const twin = isTop ? near.find((past) => isTwin(task, past)) : this.#twinOf(task);
       if (twin === undefined) continue;
-      this.decision ??= `gives ${nameOf(task)} the result of the one with the earlier argument`;
+      this.#decisions.add(`gives ${nameOf(task)} the result of the one with the earlier argument`);
       this.history.pair(task.slot, twin.slot);
       this.history.reach(twin.slot, false);
       this.#paired = [...this.#paired, twin.slot];
@@ -381,7 +395,7 @@ export class Replay {
     // Without a seed, the key of an open call takes no other argument, so it cannot be paired.
     const start = `start of ${task.callee?.method} on ${task.callee?.target}`;
     if (!this.#accepts || this.#missing.some((past) => titleOf(past) === start)) return false;
-    this.decision ??= `runs ${nameOf(task)} now`;
+    this.#decisions.add(lateRun(task, this.#missing));
     // The attempts after a wait are not accepted, so they must find nothing missing.
     if (isWait(task)) this.#acceptSkips(this.#missing, NEVER);
     else {
@@ -394,7 +408,7 @@ export class Replay {
   #parkAt(task: Task): void {
     const { name } = this.#what;
     const twin = this.isBehind ? undefined : this.#twinOf(task);
-    const error = twin ? changedArgument(name, task, twin) : addedTask(name, task, this.#missing);
+    const error = twin ? changedArgument(name, task, twin) : addedTask(name, task, this.history);
     this.#parts.run.abandon(error);
   }
 }
