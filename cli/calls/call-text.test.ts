@@ -28,6 +28,11 @@ it("lists a call per line, with the code of an error whose message is hidden", (
   ]);
 });
 
+it("marks a parked call", () => {
+  const parked = { ...CALL, last_error: { code: "CODE_CHANGED", message: "pay has returned" } };
+  expect(renderCalls([parked], 0)).toContain("failing (parked)");
+});
+
 it("shows the fields that a call has", () => {
   expect(renderCall(CALL, 0).split("\n")).toEqual([
     "Id:         one",

@@ -10,6 +10,7 @@ import {
   type CallSummary,
   type CallValue,
 } from "#api/workload/oaas/calls/call-inspection.ts";
+import { CODE_CHANGED } from "#api/workload/oaas/calls/workflows.ts";
 
 import { printable, printableLines } from "../printable.ts";
 import type { Causes } from "./bulk/selection.ts";
@@ -133,6 +134,7 @@ function listedStateText(call: CallSummary): string {
 }
 
 function stateText(call: CallSummary): string {
+  if (call.state === "failing" && call.last_error?.code === CODE_CHANGED) return "failing (parked)";
   return hasSucceeded(call) ? `${call.state} (succeeded)` : call.state;
 }
 

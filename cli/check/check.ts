@@ -83,7 +83,8 @@ async function checkClass(gateway: GatewayClient, build: Build, cls: BuiltClass)
     });
     if (lines.length > 0) return { kind: "mismatch", lines };
     const text = replayed.length === 0 ? "no workflow is waiting" : `fits ${replayed.length} ${of}`;
-    return { kind: "fits", lines: [`${name}: ${text}`] };
+    const decisions = new Set(replayed.flatMap(({ decision }) => decision || []));
+    return { kind: "fits", lines: [text, ...decisions].map((one) => printable(`${name}: ${one}`)) };
   } catch (cause: unknown) {
     // The tunnel knows why a gateway does not answer.
     if (cause instanceof Unreachable) throw cause;

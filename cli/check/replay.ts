@@ -9,7 +9,7 @@ import type {
   CallReplay,
   CallSummary,
 } from "#api/workload/oaas/calls/call-inspection.ts";
-import { CHECK_MS_MAX, decodeVerdict } from "#api/workload/oaas/calls/code-check.ts";
+import { CHECK_MS_MAX, decodeVerdict, type Verdict } from "#api/workload/oaas/calls/code-check.ts";
 import { FunctionPool } from "#workloads/platform/functions/index.ts";
 
 import { Refused, type GatewayClient } from "../calls/gateway.ts";
@@ -33,9 +33,8 @@ export interface Build {
 }
 
 /** A replayed workflow. Its mismatch is empty if the code fits it. */
-export interface Replayed {
+export interface Replayed extends Verdict {
   readonly object: string;
-  readonly mismatch: string;
 }
 
 /** Replays the sample of one class; undefined if no such class stores calls. Throws Problem. */
@@ -62,7 +61,7 @@ export async function replaySample(
     for (const { object = "", id } of shared) {
       const input = await readReplay(gateway, cls, object, id);
       if (input === undefined) continue;
-      replayed.push({ object, mismatch: await replay(pool, url, input, writing) });
+      replayed.push({ object, ...(await replay(pool, url, input, writing)) });
     }
   };
   const refused = await withLoadedClass(module, { ...project, file, program }, async ({ url }) => {
@@ -110,13 +109,13 @@ function replay(
   url: string,
   input: CallReplay,
   writingMethods: string[],
-): Promise<string> {
+): Promise<Verdict> {
   const check = fromBinary(RunnerCheckSchema, Buffer.from(input.request, "base64"));
   const request = toBinary(RunnerCheckSchema, { ...check, writingMethods });
   const { headers } = input;
   return new Promise((resolve, reject) => {
     pool.call({ url, method: "check", request, headers, timeoutMs: CHECK_MS_MAX }, (result) => {
-      if (result instanceof Uint8Array) resolve(decodeVerdict(result).mismatch);
+      if (result instanceof Uint8Array) resolve(decodeVerdict(result));
       else
         reject(
           new Problem(`a replay has failed: ${result.message}`, "check the code outside of steps"),

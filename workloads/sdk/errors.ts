@@ -51,8 +51,12 @@ export class FunctionError extends PlatformError {
 
 /** Adds headers to the answer for an unexpected error, which is its `cause`. */
 export class MethodFailure extends FunctionError {
-  constructor(cause: unknown, answer: ErrorAnswer) {
+  /** The same fault has been logged before, so this one is not. */
+  readonly isLogged: boolean;
+
+  constructor(cause: unknown, answer: ErrorAnswer, isLogged = false) {
     super("SYSTEM_ERROR", errorMessage(cause), cause, answer);
+    this.isLogged = isLogged;
   }
 }
 

@@ -129,7 +129,8 @@ const STATUS_OF = {
 function failed(call: Invocation, cause: unknown, log: Logger): FunctionResponse {
   const message = errorMessage(cause);
   const known = cause instanceof FunctionError;
-  if (!known || cause.code === "SYSTEM_ERROR") {
+  const isLogged = cause instanceof MethodFailure && cause.isLogged;
+  if (!isLogged && (!known || cause.code === "SYSTEM_ERROR")) {
     const error = cause instanceof MethodFailure ? cause.cause : cause;
     log.error("function failed", { function: call.function, object: call.object, error });
   }

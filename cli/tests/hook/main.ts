@@ -22,9 +22,21 @@ function loaderOf(url: string, isImported: boolean): "ts" | "json" | undefined {
   return isImported && url.endsWith(".json") ? "json" : undefined;
 }
 
+/** `oaas dev` brings its own SDK, so a project can get this far without the package. */
+function installed<T>(resolve: () => T): T {
+  try {
+    return resolve();
+  } catch (cause: unknown) {
+    if ((cause as NodeJS.ErrnoException).code !== "ERR_MODULE_NOT_FOUND") throw cause;
+    process.stderr.write('error: tests need the package "oaas": install it in this project\n');
+    process.exit(1);
+  }
+}
+
 registerHooks({
   resolve(specifier, context, nextResolve) {
     const { parentURL = "" } = context;
+    if (specifier.split("/")[0] === "oaas") return installed(() => nextResolve(specifier, context));
     if (!specifier.startsWith(".") || !isOwn(parentURL)) return nextResolve(specifier, context);
     const found = candidatesOf(specifier).find((path) => isFile(new URL(path, parentURL)));
     return nextResolve(found ?? specifier, context);

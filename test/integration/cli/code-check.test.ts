@@ -153,11 +153,17 @@ it("reports sleepers after a save, and frees them with accepted code", async () 
   await dev.prints("a waiting workflow does not fit the code");
   await dev.prints("changed(");
   expect(await calls()).toEqual(before);
-  await changeCall(admin, { cls, id: object }, id, "retry");
-  await untilCalls("one parked call", (call) => call.object !== object || call.state === "failing");
+  for (let round = 0; round < 2; round += 1) {
+    await changeCall(admin, { cls, id: object }, id, "retry");
+    await untilCalls(
+      "one parked call",
+      (call) => call.object !== object || (call.state === "failing" && call.attempts > round + 1),
+    );
+  }
   const accept = `calls retry ${cls} --state waiting,failing --accept-code`;
   expect((await run(`${accept} --dry-run`)).stdout).toMatch(/2 calls of place: .*"fraud"/);
   expect(await effects()).toBe("charge charge ");
+  expect(dev.output.match(/function failed/g)).toHaveLength(1);
   expect((await run(accept)).stdout).toContain("retried 2 of 2 calls");
   await untilCalls(
     "sleepers again",
@@ -165,4 +171,10 @@ it("reports sleepers after a save, and frees them with accepted code", async () 
   );
   expect(await effects()).toBe("charge charge fraud fraud ");
   expect((await calls()).map(({ wait }) => wait)).toEqual(before.map(({ wait }) => wait));
+});
+
+it("oaas test says that the package is missing, which dev and check do not need", async () => {
+  await writeFiles(edited, { "order.test.ts": 'import "oaas";' });
+  const { code, stdout } = await runProgram("bin/oaas.mjs", ["test"], { cwd: edited });
+  expect([code, stdout]).toEqual([1, expect.stringContaining('tests need the package "oaas"')]);
 });

@@ -82,7 +82,9 @@ export async function previewAcceptance(at: LedPartition, found: StoredCall): Pr
   const replayed = await replay(at, found, true);
   if (replayed.kind === "judged") {
     const { mismatch, decision } = replayed;
-    return mismatch === "" ? decision || "fits the code" : `stays parked: ${mismatch}`;
+    return mismatch === ""
+      ? decision || "fits the code"
+      : `stays parked, so only an edit helps: ${mismatch}`;
   }
   const isOlder = replayed.failure.status === status.UNIMPLEMENTED;
   throw isOlder

@@ -16,6 +16,9 @@ import type { Attempt } from "./attempt.ts";
 import { encodeError, encodePublicError, ERROR_HEADER } from "./error-codec.ts";
 import { isGivenUp, isOverLimit } from "./failure.ts";
 import type { MethodCall } from "./method-call.ts";
+import { CodeChanged } from "./workflow/mismatch.ts";
+
+const TOLD_MAX = 1_000;
 
 type Headers = Readonly<Record<string, string>>;
 
@@ -37,7 +40,8 @@ export function completedFailure(what: MethodCall, attempt: Attempt, thrown: unk
     added[GIVEN_UP_HEADER] = "true";
   if (isSystemError && isOverLimit(error)) added[LIMIT_HEADER] = "true";
   if (Object.keys(added).length === 0) return thrown;
-  if (known === undefined) return new MethodFailure(thrown, { headers: added });
+  if (known === undefined)
+    return new MethodFailure(thrown, { headers: added }, isToldMismatch(what, thrown));
   const headers = { ...known.answer.headers, ...added };
   return new FunctionError(known.code, known.message, known.cause, { ...known.answer, headers });
 }
@@ -65,4 +69,12 @@ function errorHeaders({ call, world, ref }: MethodCall, error: unknown): Headers
   if (call.terms?.isNested === true) return { [ERROR_HEADER]: encodeError(error, warn) };
   const text = isOaaSError(error) ? encodePublicError(error, warn) : undefined;
   return text === undefined ? undefined : { [ERROR_HEADER]: text };
+}
+
+/** One edit can park thousands of calls, so a process logs each mismatch once. */
+function isToldMismatch({ told, call }: MethodCall, thrown: unknown): boolean {
+  if (!(thrown instanceof CodeChanged) || call.check !== undefined) return false;
+  if (told.has(thrown.mismatch)) return true;
+  if (told.size < TOLD_MAX) told.add(thrown.mismatch);
+  return false;
 }

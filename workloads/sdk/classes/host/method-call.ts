@@ -20,7 +20,7 @@ export interface HostedClass {
   readonly indexes: readonly IndexDefinition[];
   readonly world: HostWorld;
   readonly commit: Commit;
-  /** The large fields of the class that have already caused a warning. */
+  /** The large fields and the mismatches of the class that have already been logged. */
   readonly told: Set<string>;
   readonly reruns: Reruns;
 }
