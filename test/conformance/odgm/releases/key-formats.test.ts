@@ -85,7 +85,7 @@ class Chain {
           : keyTermsOf({ ...keys, invocations })),
       };
       const job = new ScriptedCall({}, (tools) => {
-        this.callId = tools.self.callId;
+        this.callId = tools.self["callId"];
         return tools.call("f", argument);
       });
       const invoke = jest.spyOn(Object.assign(job.world, { namespace }), "invoke");
