@@ -164,7 +164,7 @@ export interface AttemptReport {
    * and no argument, object or error.
    */
   readonly mismatch?: string | undefined;
-  /** The first choices that `acceptsCode` has caused, with the same names. */
+  /** The skipped tasks and the choices that `acceptsCode` has caused, with the same names. */
   readonly decision?: string | undefined;
 }
 

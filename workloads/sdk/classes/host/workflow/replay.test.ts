@@ -148,6 +148,17 @@ it.concurrent(
   PATIENCE_MS,
 );
 
+it.concurrent(
+  "a check names the step that it skips",
+  async () => {
+    const { run } = open(true);
+    await run("audit ~a");
+    const { report } = await run("~a", { isCheck: true });
+    expect([report?.decision, report?.isCodeChanged]).toEqual(['skips "audit"', undefined]);
+  },
+  PATIENCE_MS,
+);
+
 describe("--accept-code, for a workflow of an older release,", () => {
   const rows = [
     ["pay:1 ~a", "pay:2 ~a", "gives the call of pay the result", "pay"],

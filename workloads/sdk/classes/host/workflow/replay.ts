@@ -86,7 +86,7 @@ export class Replay {
   readonly #passed = { result: 0, wait: 0 };
   /** The numbers of the finished waits that the method has asked for. */
   readonly #waits = new Set<number>();
-  /** The choices that `acceptsCode` has caused. */
+  /** The skips, and the choices that `acceptsCode` has caused. */
   readonly #decisions = new Set<string>();
   readonly #held = new Set<Held>();
   /** The tasks that run while the replay is behind, until the method has their outcome. */
@@ -121,7 +121,7 @@ export class Replay {
     return this.#isBeforeCall || this.isBehind;
   }
 
-  /** The first choices that `acceptsCode` has caused, and the last, which may run a task. */
+  /** The first choices about edits, and the last, which may run a task. */
   get decision(): string | undefined {
     const all = [...this.#decisions];
     const more = all.length - DECISIONS_MAX;
@@ -355,7 +355,7 @@ export class Replay {
     // Without a wait in between, an equal call that comes later is the same one in another order.
     const isAtWait = result !== undefined || [...this.#held].some(({ task }) => isWait(task));
     if (effects.length === 0 && !run.hasEnded) {
-      for (const past of removed) this.history.skip(past, before);
+      this.#acceptSkips(removed, before);
     } else if (this.#accepts) this.#acceptSkips(removed, isAtWait ? before : NEVER);
     else if (result !== undefined) this.#released = result;
     else if (stop === undefined || run.hasEnded) this.park("has ended");
