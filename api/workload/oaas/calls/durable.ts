@@ -78,13 +78,19 @@ const WITH_DETAILS: JournalLimits = {
   recordBytes: STEP_BYTES_MAX + 64 * 1024,
   bytes: STEPS_BYTES_MAX + 1024 * 1024,
 };
+const WITH_STARTS: JournalLimits = {
+  ...WITH_DETAILS,
+  records: WITH_DETAILS.records + 2 * STEPS_MAX,
+  bytes: WITH_DETAILS.bytes + 1024 * 1024,
+};
 
 /**
  * The limits on the records that a partition stores for one call. Format 2 leaves room for the
- * details and failures of steps besides their results. Replicas apply these limits as part of the
- * format.
+ * details and failures of steps besides their results, and format 3 for the starts of nested calls.
+ * Replicas apply these limits as part of the format.
  */
-export function journalLimits(hasCallFormat: boolean): JournalLimits {
+export function journalLimits(hasCallFormat: boolean, hasSeed = false): JournalLimits {
+  if (hasSeed) return WITH_STARTS;
   return hasCallFormat ? WITH_DETAILS : RESULTS;
 }
 

@@ -223,6 +223,16 @@ describe("a step", () => {
     expect(partition.step(1, "0", "x")).toBe("done");
     expect(readSteps(partition.records, "a")).toHaveLength(count);
   });
+
+  it.each([
+    [3 * STEPS_MAX, undefined],
+    [5 * STEPS_MAX, "seed"],
+  ])("is one of at most %i records with the seed %s", (count, seed) => {
+    const partition = new Partition();
+    partition.run({ ...accept, origin: "client", seed });
+    const outcomes = Array.from({ length: count + 1 }, (_, at) => partition.step(1, `${at}`, ""));
+    expect(outcomes.indexOf("steps-full")).toBe(count);
+  });
 });
 
 describe("when its slot moves, a durable call", () => {

@@ -35,7 +35,7 @@ export function hasStep(reader: RecordReader, id: string, name: string): boolean
  */
 export function putStep(
   id: string,
-  { slot, origin }: Pick<Invocation, "slot" | "origin">,
+  { slot, origin, seed }: Pick<Invocation, "slot" | "origin" | "seed">,
   { name, result }: RecordedStep,
   writer: RecordWriter,
 ): boolean {
@@ -45,7 +45,7 @@ export function putStep(
   const before = decodeTotals(writer.get(totalsKey)?.value);
   const steps = before.steps + 1;
   const bytes = before.bytes + result.byteLength;
-  const limits = journalLimits(origin !== undefined);
+  const limits = journalLimits(origin !== undefined, seed !== undefined);
   if (steps > limits.records || bytes > limits.bytes) return false;
   writer.set(totalsKey, encodeTotals(slot, steps, bytes));
   writer.set(key, encodeResult(slot, result));

@@ -1,7 +1,7 @@
 // Waits, steps and children that a workflow combines, and its interruption.
 import { setTimeout as delay } from "node:timers/promises";
 
-import { describe, expect, it } from "@jest/globals";
+import { describe, expect, it, jest } from "@jest/globals";
 
 import type { Calls, Step } from "../index.ts";
 import {
@@ -37,6 +37,9 @@ class Base extends OaaSObject {
     const self = remote<Base>(this.ref);
     return await until("open", self.has, { argument: "open" }).finally(() => self.note("left"));
   }
+  async doomed(): Promise<void> {
+    await this.step("s", () => Promise.reject(new Error("down")), { attempts: 1 });
+  }
   async stubborn(): Promise<string> {
     await nap("first", 1).catch(() => nap("second", 1));
     return "finished";
@@ -48,6 +51,7 @@ expose(Base, {
   has: { readonly: true },
   nap: workflow,
   blocked: workflow,
+  doomed: workflow,
   stubborn: workflow,
 });
 
@@ -162,6 +166,18 @@ describe("a workflow combines", () => {
     expect(await notes()).toEqual(["quick", "slow", "quick"]);
   });
 
+  it("a dead letter and open waits, and never asks again under a key that may expire", async () => {
+    const { world, notes } = await started(() => {
+      const dead = child("a").doomed();
+      return Promise.all([dead.catch(() => "dead"), nap("a", 30)]);
+    });
+    await world.pass(DAY);
+    const invoke = jest.spyOn(world, "invoke");
+    await world.pass(29 * DAY);
+    expect(invoke.mock.calls.map(([, method]) => method)).toEqual(["note"]);
+    expect(await notes()).toEqual([["dead", "a"]]);
+  });
+
   it("events by their time, although one attempt finds them all", async () => {
     let isDown = true;
     const { world, notes } = await started(async (_, step) => {
@@ -245,6 +261,21 @@ describe("an interruption", () => {
     });
     await world.pass().then(stop);
     expect(await notes()).toEqual(["no", "Interrupted"]);
+  });
+
+  it("leaves the signal of a refund alone", async () => {
+    const { world, notes, stop } = await started(async (self, step) => {
+      const refund = () => step("refund", (_key, { signal }) => delay(5, "refunded", { signal }));
+      const ship = () => {
+        void stop();
+        return delay(5).then(() => Promise.reject(new OaaSError("no")));
+      };
+      const next = sleep("next", { after: DAY });
+      await self.note(await step("ship", ship).catch(refund));
+      return await next;
+    });
+    await world.pass();
+    expect(await notes()).toEqual(["refunded", "Interrupted"]);
   });
 
   it("of a child is asked for by its promise, even before it is stored", async () => {

@@ -275,6 +275,12 @@ describe("edits keep their effects apart:", () => {
   });
   const { call, last } = BASE;
   const tell: Part = async ({ stock }) => await stock.mail(String(await stock.count()));
+  const peek: Part = ({ stock }) => stock.count();
+  const tellLater: Part = async ({ stock, act }) => {
+    const count = await stock.count();
+    await act("debit").then(() => nap("a"));
+    await stock.mail(String(count));
+  };
   const branch =
     (name: string): Part =>
     ({ act }) =>
@@ -345,6 +351,28 @@ describe("edits keep their effects apart:", () => {
         [inTurn(call, "a", call), inTurn("a", call)],
         [TAKE],
         "without take",
+      ],
+      "an added read takes no record of an equal one": [
+        [inTurn(audit, tellLater), inTurn(peek, audit, tellLater)],
+        ["audit", "debit"],
+        'changed("count")',
+      ],
+      "a removed read leaves no record to an equal one": [
+        [inTurn(peek, audit, tellLater), inTurn(audit, tellLater)],
+        ["audit", "debit"],
+        "without count",
+      ],
+      "markers add and remove an equal read": [
+        [
+          inTurn(peek, audit, tellLater),
+          inTurn(
+            guarded("less", BASE.first, peek),
+            guarded("more", peek, BASE.first),
+            audit,
+            tellLater,
+          ),
+        ],
+        ["audit", "debit", "mail 1"],
       ],
       "a step is renamed beside a wait": [
         [inTurn(branch("charge")), inTurn(branch("pay"))],

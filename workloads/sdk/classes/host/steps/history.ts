@@ -13,6 +13,7 @@ import { hiddenNameOf, type Task } from "./task.ts";
 
 /** Matches the name of a nested call's record, which is its slot and a suffix. */
 const CALL_RECORD = /^(\$[\w-]+\.\d+)\.(?:\d+|start)$/;
+const CALL_SLOT = /^(\$[\w-]+)\.(\d+)$/;
 /** The position of a task that no record places, and the end of a skip that never takes effect. */
 export const NEVER = Number.MAX_SAFE_INTEGER;
 
@@ -103,6 +104,16 @@ export class History {
   isSkippedAt(slot: string, number: number): boolean {
     if (!this.#tasks.has(slot)) return false;
     return Number(this.#journal.get(hiddenNameOf("-", slot))?.json ?? NEVER) <= number;
+  }
+
+  /**
+   * Whether an equal call before this one has taken a record. Equal calls are only numbered, so if
+   * one of them was added or removed, that record may belong to another place in the code.
+   */
+  followsEqual(slot: string): boolean {
+    const before = slot.replace(CALL_SLOT, (_, equal, count) => `${equal}.${Number(count) - 1}`);
+    if (before === slot || !this.#tasks.has(before) || this.missing.has(before)) return false;
+    return this.#journal.get(hiddenNameOf("-", before)) === undefined;
   }
 
   /** Lets the task of this slot use the records and the key of `past` from now on. */

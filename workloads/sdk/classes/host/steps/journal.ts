@@ -8,7 +8,7 @@ import {
   STEPS_BYTES_MAX,
   STEPS_MAX,
 } from "#api/workload/oaas/calls/durable.ts";
-import { MARK_PREFIX } from "#api/workload/oaas/calls/marks.ts";
+import { INTERRUPTION_MARK, MARK_PREFIX } from "#api/workload/oaas/calls/marks.ts";
 import type { StepRecord } from "#api/workload/oaas/calls/step-records.ts";
 import {
   encodeStepRecord,
@@ -78,7 +78,7 @@ export class Journal {
     this.#run = run;
     this.#store = store;
     // Scoped keys and the higher limits both come with call format 2.
-    this.#limits = journalLimits(terms?.hasScopedKeys === true);
+    this.#limits = journalLimits(terms?.hasScopedKeys === true, this.hasSeed);
     for (const [name, bytes] of stored) {
       const record = parseStepRecord(bytes);
       if (record === undefined) throw needsRollout(`the record of step "${name}" is unreadable`);
@@ -93,8 +93,9 @@ export class Journal {
     }
   }
 
+  /** Whether no attempt has left a record. An interruption can come before the first one. */
   get isEmpty(): boolean {
-    return this.#records.size === 0;
+    return this.#records.size === Number(this.#records.has(INTERRUPTION_MARK));
   }
 
   get(name: string): StepRecord | undefined {

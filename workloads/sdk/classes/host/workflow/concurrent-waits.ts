@@ -167,7 +167,8 @@ export class ConcurrentWaits implements WaitRules {
     const isPending = this.interruption.pendingSinceMs !== undefined;
     const isRefused = isPending && isNew && around === undefined && !this.#hasFailed;
     const known = callee && Promise.withResolvers<void>();
-    const request = { task, slot, wait, isWait, epoch: this.#epoch, isRefused, known };
+    const isSpared = this.#hasFailed && task.role === "step";
+    const request = { task, slot, wait, isWait, epoch: this.#epoch, isRefused, isSpared, known };
     if (this.#afterRace?.epoch === this.#epoch && around === undefined) this.#afterRace = undefined;
     else if (isWait && this.#hasOnlyLosers) this.#afterRace = request;
     this.#requests.set(task.site, request);

@@ -25,6 +25,8 @@ export interface OpenRequest {
   readonly epoch: number;
   /** True for a new step or call that throws the pending interruption instead of running. */
   readonly isRefused: boolean;
+  /** True for a step that may be a compensation, whose signal must not be aborted. */
+  readonly isSpared: boolean;
   /** Passes the interruption on. Set when a child is stored, or a step takes its signal. */
   tell?: (() => Promise<void> | void) | undefined;
 }
@@ -75,6 +77,7 @@ export class Interruption {
 
   /** Whether this step or child must be told. */
   reaches(slot: string): boolean {
+    if (this.requests.get(slot)?.isSpared === true) return false;
     return this.#decision?.told.includes(slot) ?? this.pendingSinceMs !== undefined;
   }
 

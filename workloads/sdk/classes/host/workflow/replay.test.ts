@@ -2,6 +2,8 @@
 import { describe, expect, it } from "@jest/globals";
 
 import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
+import { STEPS_MAX } from "#api/workload/oaas/calls/durable.ts";
+import { encodeMark, INTERRUPTION_MARK } from "#api/workload/oaas/calls/marks.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { sleep } from "../../api/waits.ts";
@@ -200,3 +202,33 @@ describe("--accept-code, for a workflow of an older release,", () => {
     PATIENCE_MS,
   );
 });
+
+it("a workflow that is interrupted before its first attempt still applies its schema", async () => {
+  const validate = () => ({ issues: [{ message: "amount is required" }] });
+  const input = { "~standard": { version: 1, vendor: "test", validate } } as const;
+  const job = new ScriptedCall({ workflow: true, input }, () => "ran");
+  job.records.set(INTERRUPTION_MARK, encodeMark({ atMs: 1, position: 1 }));
+  const news = { nowMs: 2, notices: 1, mustAsk: false };
+  job.terms = { ...SEEDED, workflow: { secret: "s", wait: undefined, news } };
+  const { result, error } = await job.attempt();
+  expect(result ?? String(error)).toContain("amount is required");
+});
+
+it.each([undefined, "seed"])(
+  "starts take no room from reads, with the seed %s",
+  async (seed) => {
+    const job = new ScriptedCall({ durable: true }, async ({ self, call }) => {
+      const other = self.object("p.C/0/other");
+      for (let at = 0; at < STEPS_MAX; at += 1) {
+        await Promise.all([other.get("price"), other.get("count")]);
+        await call("pay", at);
+      }
+      return "paid";
+    });
+    job.world.readEntry = () => Promise.resolve(undefined);
+    job.terms = { ...SEEDED, seed };
+    const { result, error } = await job.attempt();
+    expect(result ?? error).toBe("paid");
+  },
+  PATIENCE_MS,
+);

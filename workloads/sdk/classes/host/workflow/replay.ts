@@ -314,9 +314,12 @@ export class Replay {
   /** Lets the first added task pass that has no effect: a marker, or a readonly call. */
   #passHarmless(): boolean {
     const { run, calls } = this.#parts;
-    const held = this.#added.find(
-      ({ task, isReadonly }) => task.role === "changed" || (isReadonly ?? task.call !== undefined),
-    );
+    const held = this.#added
+      .filter(({ task }) => !this.isBehind || !this.history.followsEqual(task.slot))
+      .find(
+        ({ task, isReadonly }) =>
+          task.role === "changed" || (isReadonly ?? task.call !== undefined),
+      );
     if (held === undefined) return false;
     if (held.task.call === undefined) held.end("passed");
     else if (held.isReadonly === true) this.#runLate(held);
@@ -350,7 +353,9 @@ export class Replay {
     const { run, journal } = this.#parts;
     const removed = this.#missing.filter(({ number }) => result === undefined || number < result);
     const before = result ?? journal.lastNumber + 1;
-    const effects = removed.filter(({ state }) => state !== "finished");
+    const effects = removed.filter(
+      ({ state, slot }) => state !== "finished" || this.history.followsEqual(slot),
+    );
     const [stop] = this.#held;
     // Without a wait in between, an equal call that comes later is the same one in another order.
     const isAtWait = result !== undefined || [...this.#held].some(({ task }) => isWait(task));

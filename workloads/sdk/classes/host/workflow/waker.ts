@@ -172,10 +172,11 @@ export class Waker {
   }
 
   async #round(): Promise<void> {
-    const { inbox, interruption } = this.#parts;
+    const { inbox, interruption, steps } = this.#parts;
     this.release();
     if (!this.#isAlive) return;
     if (interruption.pendingSinceMs !== undefined) await interruption.tell();
+    if (this.#isIdle) await steps.failures.recordEnded();
     // A deadline counts only if every condition was checked after the leader's clock was read.
     while (this.#unchecked().length > 0) await this.#checkConditions();
     const rests = [...this.#rests.keys()];
