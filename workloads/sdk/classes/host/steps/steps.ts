@@ -100,7 +100,12 @@ export class Steps {
     this.journal = new Journal(run, records, store, what.call);
     this.#calls = new CallRecords(what, this.journal);
     const isBusy = (held: readonly Task[]): boolean => this.#isBusy(held);
-    this.replay = new Replay(what, { run, journal: this.journal, calls: this.#calls, isBusy });
+    const isResting = (): boolean =>
+      !this.#delivery.isBusy &&
+      run.waits.isEmpty &&
+      this.#running.size === this.gate?.waits.resting;
+    const parts = { run, journal: this.journal, calls: this.#calls, isBusy, isResting };
+    this.replay = new Replay(what, parts);
     this.reads = new Reads(this.journal, this.#warn);
     this.failures = new Failures(run, this.journal, this.#warn);
   }

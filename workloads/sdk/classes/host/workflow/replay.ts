@@ -57,6 +57,8 @@ export interface ReplayParts {
   readonly calls: CallRecords;
   /** Whether the method will get a result although these tasks are held. */
   readonly isBusy: (held: readonly Task[]) => boolean;
+  /** Whether all tasks that have started are waits or stored children. */
+  readonly isResting: () => boolean;
 }
 
 interface Held {
@@ -191,7 +193,8 @@ export class Replay {
         else resolve(verdict);
       };
       const held = { task, end };
-      if (this.history.isInserted(task.slot)) this.#runLate(held);
+      // Its effect would end an acceptance that another branch needs.
+      if (this.history.isInserted(task.slot) && !this.#accepts) this.#runLate(held);
       else this.#held.add(held);
       this.#review();
     });
@@ -279,10 +282,12 @@ export class Replay {
   }
 
   #tick(idleMs: number): void {
-    const { run, isBusy } = this.#parts;
+    const { run, isBusy, isResting } = this.#parts;
     let hasMoved = !run.waits.isEmpty || isBusy([...this.#held].map(({ task }) => task));
     try {
-      hasMoved ||= this.#choose(idleMs);
+      const isHeld = [...this.#held].some(({ task }) => this.history.isInserted(task.slot));
+      if (hasMoved ? this.#late.size > 0 && isResting() : isHeld) this.#passBesideInserted();
+      else hasMoved ||= this.#choose(idleMs);
     } catch (cause: unknown) {
       // The journal has no room for the mark of a choice.
       run.abandon(cause);
@@ -309,6 +314,24 @@ export class Replay {
       if (!this.#acceptPair()) this.#released = result;
     } else if (!this.#acceptPair() && !this.#acceptAdded(added)) this.#parkAt(added.task);
     return true;
+  }
+
+  /**
+   * Moves a branch on beside an inserted task, which may be a child that waits for that branch.
+   * Nothing is skipped, because the missing tasks may come after the inserted one.
+   */
+  #passBesideInserted(): void {
+    if (this.#passHarmless() || this.#acceptPair()) return;
+    const added = this.#added.filter(({ task }) => !this.history.isInserted(task.slot));
+    const known = [...this.#held].find((held) => !added.includes(held));
+    const [first] = added;
+    if (first !== undefined && this.#accepts && this.#parts.journal.hasSeed) {
+      this.#decisions.add(lateRun(first.task, this.#missing));
+      this.history.insert(first.task.slot);
+      this.#runLate(first);
+    } else if (this.#heldResult !== undefined) this.#released = this.#heldResult.number;
+    else if (known !== undefined) this.#runLate(known);
+    else if (first !== undefined) this.#parkAt(first.task);
   }
 
   /** Lets the first added task pass that has no effect: a marker, or a readonly call. */
