@@ -3,7 +3,9 @@
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { COMMITS_MUTANTS } from "./commits.ts";
+import { COMPOSITION_MUTANTS } from "./composition.ts";
 import { CRASHES_MUTANTS } from "./crashes.ts";
+import { EDITS_MUTANTS } from "./edits.ts";
 import { HOST_MUTANTS } from "./host.ts";
 import { INDEXES_MUTANTS } from "./indexes.ts";
 import { TURNS_MUTANTS } from "./turns.ts";
@@ -15,6 +17,8 @@ export const CALLS_MUTANTS: readonly Mutant[] = [
   ...HOST_MUTANTS,
   ...COMMITS_MUTANTS,
   ...WORKFLOWS_MUTANTS,
+  ...COMPOSITION_MUTANTS,
+  ...EDITS_MUTANTS,
   ...INDEXES_MUTANTS,
   ...CRASHES_MUTANTS,
 ];

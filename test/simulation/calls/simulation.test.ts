@@ -14,7 +14,13 @@ const WORKER = join(import.meta.dirname, "../run/worker.ts");
 const MUTANT_HOOK = join(import.meta.dirname, "../../../hack/mutants/hook.mjs");
 const SEEDS = [1, 2, 3, 4, 5, 6];
 /** Random stories need more seeds than written ones. */
-const RANDOM_SEEDS = 20;
+const RANDOM_SEEDS = Array.from({ length: 20 }, (_, at) => at + 1);
+/** Further seeds, each of which kills a mutant of test/mutants/calls. They run first. */
+const KILLING_SEEDS: Readonly<Record<string, readonly number[]>> = {
+  branches: [31],
+  edits: [5, 63, 66, 173, 198, 219, 276, 286, 474, 1037, 1062],
+  interruptions: [23],
+};
 
 let worker: ChildProcess;
 
@@ -47,7 +53,7 @@ it.each(Object.keys(STORIES))("the story %s keeps the contract", async (story) =
 it.each(["workflows", "indexes", "crashes", ...SCRIPT_STORIES])(
   "the story %s keeps the contract",
   async (story) => {
-    for (let seed = 1; seed <= RANDOM_SEEDS; seed += 1) {
+    for (const seed of new Set([...(KILLING_SEEDS[story] ?? []), ...RANDOM_SEEDS])) {
       expect(await simulate({ story, seed })).toMatchObject({ seed, violations: [] });
     }
   },

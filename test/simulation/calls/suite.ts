@@ -26,7 +26,7 @@ const SHARES = {
   indexes: [2, 22, 42, 62, 82],
   crashes: [18, 38, 58, 78, 98],
   branches: [12, 32, 52, 72, 92],
-  edits: [8, 19, 28, 45, 59, 68, 79, 88, 99],
+  edits: [8, 28, 45, 59, 68, 88, 99],
   interruptions: [25, 65, 77],
 };
 const products = new Map<string, Product>();

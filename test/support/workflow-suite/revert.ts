@@ -54,11 +54,11 @@ class Orders {
 
   /** Approves an order. Only one that a deploy has stopped before its wait gets the remedy. */
   async approve(id: string): Promise<void> {
-    const call = await this.#resting(id);
-    if (call.wait === undefined) {
+    for (let call = await this.#resting(id); !call.wait; call = await this.#resting(id)) {
       const url = `${this.#urlOf(id)}/${call.id}/retry?accept_code=true`;
       const { status } = await fetch(url, { method: "POST" });
       process.stdout.write(`${id} was parked before its wait; accepting the code gave ${status}\n`);
+      await delay(PACE_MS);
     }
     await this.booking(id).approve();
   }

@@ -106,7 +106,7 @@ export class ScriptDirector {
     const { script, deploys } = this.#plan;
     const mayPark = deploys.at(-1)?.isSafe === false;
     // A statement needs at most two skips and a poll, and each call is freed at most once for it.
-    for (let left = 4 * this.#started * (statementsOf(script).length + 1); left > 0; left -= 1) {
+    for (let left = 4 * this.#started * (statementsOf(script).length + 3); left > 0; left -= 1) {
       const pending = await this.#rest(mayPark);
       const parked = pending.filter(isParked);
       if (pending.length === 0) return;

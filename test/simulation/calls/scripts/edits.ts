@@ -10,6 +10,7 @@ const WORKFLOW_EDITS = [
   "add step",
   "add step",
   "add call",
+  "add child",
   "remove step",
   "remove call",
   "rename step",
@@ -58,6 +59,7 @@ export function deploysOf(
 
 function additionOf(author: Author, edit: Edit): Statement {
   if (edit === "add read") return author.call("read");
+  if (edit === "add child") return author.child([author.call(), author.longWait()]);
   if (edit !== "add call") return author.step();
   return author.call(author.pick(["ordinary", "durable", "send"]));
 }
@@ -76,6 +78,7 @@ function placesOf(script: Script, edit: Edit): readonly Statement[] {
     case "add read":
     case "add step":
     case "add call":
+    case "add child":
       return calm;
     case "remove step":
       return calm.filter(({ kind }) => kind === "step");
@@ -116,6 +119,7 @@ function edited(
     case "add read":
     case "add step":
     case "add call":
+    case "add child":
       return at([...wrap([added], []), place]);
     case "remove step":
     case "remove call":

@@ -10,7 +10,7 @@ import type { Attempt, Observations, Visit } from "./observations.ts";
 import { INTERRUPTED, signalOf, TIMED_OUT } from "./observations.ts";
 import type { CallTask, ChildTask, Group, Script, Statement, StepTask } from "./script.ts";
 import { statementsOf, type WaitTask } from "./script.ts";
-import { isChecked } from "./verdicts.ts";
+import { checkedRead, isChecked } from "./verdicts.ts";
 
 const REFUSED = "refused";
 
@@ -86,7 +86,7 @@ class Execution {
       run.endMs = performance.now();
       this.#note("ends");
     }
-    return { answeredBy: run.id };
+    return { endedBy: run.id };
   }
 
   /** A child keeps its first code if the call of it is removed. */
@@ -107,6 +107,7 @@ class Execution {
   }
 
   async #visit(statement: Statement): Promise<string> {
+    if (this.#isCheck && statement.kind === "read") return checkedRead(this.#act(statement));
     if (this.#isCheck) return this.#act(statement);
     const { seen, onVisit } = this.#setting;
     const visit: Visit = { ...this.#attempt, statement, startMs: performance.now() };

@@ -47,16 +47,25 @@ function replays({ plan, seen, path, statement, visits }: Course): string | unde
 /** A call or send commits at most once, and exactly once if an attempt has got its result. */
 function once({ history, seen, path, statement }: Course): string | undefined {
   if (!("item" in statement) || ["read", "child"].includes(statement.kind)) return undefined;
-  const equal = seen.visits.filter(
-    ({ run, statement: one }) => run.path === path && "item" in one && one.item === statement.item,
-  );
-  const answered = equal.filter(({ value }) => value !== undefined && value !== INTERRUPTED);
+  const visitsTo = (items: readonly number[]): readonly Visit[] =>
+    seen.visits.filter(
+      ({ run, statement: one }) => run.path === path && "item" in one && items.includes(one.item),
+    );
+  const equal = visitsTo([statement.item]);
+  const twins = visitsTo(seen.itemsFor(path, statement));
+  const answered = twins.filter(({ value }) => value !== undefined && value !== INTERRUPTED);
   const byAttempt = [...Map.groupBy(answered, ({ run }) => run).values()];
   const least = Math.max(0, ...byAttempt.map(({ length }) => length));
   const isRefused = equal.some(({ value }) => value === INTERRUPTED);
   const most = isRefused ? 0 : new Set(equal.map((one) => one.statement.id)).size;
   const commits = commitsOf(history, path, [statement]);
-  return commits < least || commits > most ? `has committed ${commits} times` : undefined;
+  const isLost =
+    commitsOf(
+      history,
+      path,
+      twins.map((one) => one.statement),
+    ) < least;
+  return isLost || commits > most ? `has committed ${commits} times` : undefined;
 }
 
 /** Code that has passed a wait without a task never gives that task's record to a later one. */
@@ -64,6 +73,8 @@ function skips({ plan, seen, path, statement, visits }: Course): string | undefi
   // Otherwise it is unknown which code has recorded the end of the wait.
   if (plan.deploys.some(({ when }) => when !== "rest")) return undefined;
   if (!["step", "ordinary", "durable"].includes(statement.kind)) return undefined;
+  // To --accept-code, a step of the same name has only moved.
+  if (statement.kind === "step" && seen.accepted.has(path)) return undefined;
   const own = seen.visits.filter(({ run }) => run.path === path);
   for (const { run, version, value, startMs } of visits) {
     const owner = firstEnded(own.filter((one) => one.value === value && value !== INTERRUPTED));
@@ -77,9 +88,11 @@ function skips({ plan, seen, path, statement, visits }: Course): string | undefi
   return undefined;
 }
 
-/** A marker is true for a call that has run no other code. */
+/** A marker is true for a call that has run no other code, or has the step of its name. */
 function markers({ seen, path, statement, first }: Course): string | undefined {
   if (statement.kind !== "changed" || first?.value !== "false") return undefined;
+  const step = firstEnded(seen.visitsOf(path, -statement.id));
+  if (step?.statement.kind === "step" && step.endMs < first.startMs) return "denies its step";
   const isOlder = seen.visits.some((one) => one.run.path === path && one.version !== first.version);
   return isOlder ? undefined : "is false for a new call";
 }

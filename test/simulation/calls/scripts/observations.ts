@@ -1,6 +1,6 @@
 // What the scripts and their director have observed, beside the commits that the history has.
 import type { Run } from "../program/history.ts";
-import type { Statement, StepTask } from "./script.ts";
+import type { CallTask, ChildTask, Statement, StepTask } from "./script.ts";
 
 /** The value of a wait that ends at its deadline, and of a child that outlasts its step. */
 export const TIMED_OUT = "timed out";
@@ -42,6 +42,18 @@ export class Observations {
   readonly interrupted = new Set<string>();
   /** The paths of the calls that were retried with `--accept-code`. */
   readonly accepted = new Set<string>();
+
+  /**
+   * The items that may stand for a task. To --accept-code, a call of the same method and object
+   * is the same call with a changed argument.
+   */
+  itemsFor(path: string, task: CallTask | ChildTask): readonly number[] {
+    if (!this.accepted.has(path)) return [task.item];
+    return this.visits.flatMap(({ run, statement: one }) => {
+      const isTwin = "item" in one && one.kind === task.kind && one.object === task.object;
+      return isTwin && run.path === path ? [one.item] : [];
+    });
+  }
 
   /** The visits of one call to one statement, the earliest first. */
   visitsOf(path: string, id: number): readonly Visit[] {

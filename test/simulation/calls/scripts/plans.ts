@@ -28,7 +28,7 @@ export function scriptPlan(story: ScriptStory, seed: number, upgrades: boolean):
   const interrupts = story === "interruptions" && author.chance(0.6);
   const script = {
     branches: () => branching(author),
-    edits: () => editable(author, method),
+    edits: () => editable(author, method, upgrades),
     interruptions: () => [saga(author, interrupts), author.step()],
   }[story]();
   const deploys = story === "edits" ? deploysOf(author, { script, method }) : [];
@@ -80,13 +80,17 @@ function branching(author: Author): Script {
 }
 
 /** Work around a wait, or around a failure of a durable method. The last call may equal the first. */
-function editable(author: Author, method: ScriptPlan["method"]): Script {
+function editable(author: Author, method: ScriptPlan["method"], upgrades: boolean): Script {
   const call = author.call();
   const pause = method === "job" ? { ...author.step(), failures: 1 } : author.longWait();
   const equal = author.chance(0.3) ? [{ ...call, id: author.nextId() }] : [];
   const tail = method === "flow" && author.chance(0.3) ? [author.longWait()] : [];
-  const head = author.chance(0.5) ? [author.step(), call] : [call];
-  return [...head, ...author.some([1, 1, 2]), pause, ...equal, ...author.some([0, 1], 2), ...tail];
+  const head = author.chance(0.5) ? [author.step()] : [];
+  const [before, after] = [author.some([1, 1, 2]), [...equal, ...author.some([0, 1], 2), ...tail]];
+  if (upgrades || pause.ms <= LONG_MS) return [...head, call, ...before, pause, ...after];
+  // A replay reaches this wait even if the work beside it has changed.
+  const branches = [[...before, ...head], [pause]];
+  return [call, { kind: "all", id: author.nextId(), branches }, ...after];
 }
 
 /** A transfer whose credit comes last, up to two children deep. A client or the parent stops it. */

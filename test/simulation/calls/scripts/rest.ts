@@ -62,5 +62,7 @@ function isReady({ seen, pending, overdue, polls }: Moment, visit: Visit): boole
     return statement.ms < LONG_MS || overdue.has(nameOf(visit)) || seen.signalled.has(path);
   }
   if (statement.kind !== "child" || (statement.limit?.ms ?? LONG_MS) < LONG_MS) return true;
-  return !polls && pending.every((one) => one.path !== path);
+  const parent = visit.run.path;
+  const children = seen.itemsFor(parent, statement).map((item) => `${parent}/${item}`);
+  return !polls && pending.every((one) => !children.includes(one.path));
 }

@@ -1,6 +1,7 @@
 // Compares the checks after a deploy with the attempts that follow them.
 import { AsyncLocalStorage } from "node:async_hooks";
 
+import { assert } from "#api/base/index.ts";
 import { parseAttemptReport, REPORT_HEADER } from "#api/workload/oaas/calls/attempts.ts";
 import type { FunctionHandler, FunctionHandlers } from "#workloads/sdk/serve.ts";
 
@@ -16,6 +17,8 @@ interface Replay {
   readonly acceptsCode: boolean;
   /** Set by the runner's answer, unless that is another failure. */
   parks?: boolean;
+  /** The readonly calls of a check that have no answer. `checkedRead` counts them. */
+  openReads: number;
 }
 
 const current = new AsyncLocalStorage<Replay>();
@@ -23,6 +26,16 @@ const current = new AsyncLocalStorage<Replay>();
 /** Whether the calling workflow is only being checked. */
 export function isChecked(): boolean {
   return current.getStore()?.isCheck === true;
+}
+
+/** Awaits a readonly call of a check. A new one never settles, because the check ends there. */
+export async function checkedRead<T>(read: Promise<T>): Promise<T> {
+  const check = current.getStore();
+  assert(check !== undefined, "a check runs");
+  check.openReads += 1;
+  const value = await read;
+  check.openReads -= 1;
+  return value;
 }
 
 /** The answers of all runners to checks and attempts of workflows. */
@@ -37,7 +50,7 @@ export class Verdicts {
     const flow: FunctionHandler = async (call) => {
       const { path } = JSON.parse(Buffer.from(call.payload).toString()) as Argument;
       const { isCheck = false, acceptsCode = false } = call.terms ?? {};
-      const replay: Replay = { path, version, isCheck, acceptsCode };
+      const replay: Replay = { path, version, isCheck, acceptsCode, openReads: 0 };
       this.#replays.push(replay);
       try {
         const answer = await current.run(replay, handler, call);
@@ -67,8 +80,8 @@ export class Verdicts {
     return this.#replays.flatMap((check) => {
       const { path, version, parks } = check;
       if (parks === undefined || deploys[version - 1]?.when !== "rest") return [];
-      // A check ends at the open wait, so it cannot see a name that is reused after it.
-      if (!parks && deploys[0]?.edit === "reuse name") return [];
+      // A check sees nothing after a new readonly call, and no name reused after the open wait.
+      if (!parks && (check.openReads > 0 || deploys[0]?.edit === "reuse name")) return [];
       const all = this.#of(path, version);
       const attempt = all.find(({ isCheck }) => !isCheck);
       if (attempt?.parks !== !parks || attempt.acceptsCode) return [];

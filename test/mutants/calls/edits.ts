@@ -1,0 +1,115 @@
+// Deliberate bugs in how calls go on after an edit of their code.
+import type { Mutant } from "#hack/mutants/model.ts";
+
+import { testsOf } from "../killer.ts";
+import { story } from "./story.ts";
+
+const checked = testsOf("workloads/sdk/classes/host/workflow/check.test.ts");
+
+/** Mutants of keys, replays, markers and the check at a deploy. */
+export const EDITS_MUTANTS: readonly Mutant[] = [
+  {
+    id: "raw-argument-in-key",
+    breaks: "Reordering the keys of an argument makes it another call.",
+    file: "workloads/sdk/classes/host/nested/keys.ts",
+    find: "undefined ? json : canonicalJson(json)",
+    replace: "undefined ? json : json",
+    killers: [story("edits")],
+  },
+  {
+    id: "start-not-recorded",
+    breaks: "A call whose record is lost runs again with a changed argument.",
+    file: "workloads/sdk/classes/host/steps/call-records.ts",
+    find: "!isGuarded ||",
+    replace: "true ||",
+    killers: [story("edits")],
+  },
+  {
+    id: "durable-twin-admitted",
+    breaks: "A durable method repeats a call whose argument has changed.",
+    file: "workloads/sdk/classes/host/workflow/replay.ts",
+    find: "(holds && !readYield(parts.journal))",
+    replace: "false",
+    killers: [story("edits")],
+  },
+  {
+    id: "renamed-step-skipped",
+    breaks: "A renamed step counts as a removed and an added one, and runs again.",
+    file: "workloads/sdk/classes/host/workflow/replay.ts",
+    find: "if (added === undefined) this.#skipRemoved",
+    replace: "if (true) this.#skipRemoved",
+    killers: [story("edits")],
+  },
+  {
+    id: "removed-step-parks",
+    breaks: "The revert of an added step parks the workflows that have run it.",
+    file: "workloads/sdk/classes/host/workflow/replay.ts",
+    find: "effects.length === 0",
+    replace: "false",
+    killers: [story("edits")],
+  },
+  {
+    id: "skipped-record-answers",
+    breaks: "A later task gets the result of a skipped one.",
+    file: "workloads/sdk/classes/host/workflow/replay.ts",
+    find: "this.history.isSkippedAt(slot, this.#passed.result)",
+    replace: "false",
+    killers: [story("edits")],
+  },
+  {
+    id: "write-passes-as-readonly",
+    breaks: "A call with a changed argument passes like an added readonly one.",
+    file: "workloads/sdk/classes/host/workflow/replay.ts",
+    find: "(held.isReadonly = isReadonly)",
+    replace: "(held.isReadonly = true)",
+    killers: [story("edits")],
+  },
+  {
+    id: "passed-marker-true",
+    breaks: "A marker sends a workflow that has passed it into the new code.",
+    file: "workloads/sdk/classes/host/workflow/replay.ts",
+    find: 'held.end("passed")',
+    replace: 'held.end("run")',
+    killers: [story("edits")],
+  },
+  {
+    id: "late-marker-false",
+    breaks: "A marker that is added afterwards is false for a workflow that has its step.",
+    file: "workloads/sdk/classes/host/workflow/markers.ts",
+    find: "const hasStep = ",
+    replace: "const hasStep = false && ",
+    killers: [story("edits")],
+  },
+  {
+    id: "accepted-call-repeated",
+    breaks: "Accepting the code repeats a call whose argument has changed.",
+    file: "workloads/sdk/classes/host/workflow/replay.ts",
+    find: "if (twin === undefined) continue;",
+    replace: "continue;",
+    killers: [story("edits")],
+  },
+  {
+    id: "late-child-blocks-branches",
+    breaks: "A child that accepted code starts late stops the other branches.",
+    file: "workloads/sdk/classes/host/workflow/replay.ts",
+    find: " && isResting()",
+    replace: " && false",
+    killers: [story("edits")],
+  },
+  {
+    id: "check-runs-step",
+    breaks: "The check at a deploy runs the next step.",
+    file: "workloads/sdk/classes/host/workflow/replay.ts",
+    find: "isCheck === true) throw this.#parts.run.abandon(new Replayed())",
+    replace: "isCheck === true) return",
+    killers: [checked("does not run the step that an attempt would run next")],
+  },
+  {
+    id: "mismatch-not-reported",
+    breaks: "A leader does not report the workflows that a deploy would park.",
+    file: "workloads/odgm/inspect/check/pass.ts",
+    find: "this.#mismatches.set(id, { text, attempt });",
+    replace: "",
+    killers: [story("edits")],
+  },
+];
