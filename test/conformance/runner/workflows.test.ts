@@ -56,7 +56,6 @@ const bed: WorkflowBed = {
     await startDev();
   },
 };
-describeWorkflows(bed);
 
 /** Booking with a workflow that has this code before its wait, and this after it. */
 function withWorkflow(before: string, after: string): string {
@@ -94,4 +93,7 @@ it("a workflow learns from its targets which calls are readonly or too large", a
     "LIMIT_EXCEEDED",
     expect.stringMatching(/4600\d\d for the field "notes"/),
   ]);
+  await bed.deploy(bookingSource());
 }, 120_000);
+
+describeWorkflows(bed);

@@ -94,8 +94,9 @@ export function describeWorkflows(bed: WorkflowBed): void {
   describe("a stream", () => describeStalledReader(hotel));
   describe("a waiting workflow", () => describeChanges(hotel, bed));
   describe("a waiting workflow", () => describeOtherKind(hotel, bed));
-  describe("a query", () => describeQueries(bed));
   describe("an order", () => describeRevert(bed));
+  // This comes last, because no later deploy may remove its migration.
+  describe("a query", () => describeQueries(bed));
 }
 
 function describeWaits(hotel: Hotel): void {
@@ -413,8 +414,8 @@ function describeChanges(hotel: Hotel, bed: WorkflowBed): void {
         ({ last_error }) => last_error?.code === "CODE_CHANGED",
       );
       expect(parked).toMatchObject({ state: "failing", wait: { name: "approval" } });
-      expect(parked?.last_error?.message).toContain(
-        'has come to step "pay" before its earlier steps "charge"',
+      expect(parked?.last_error?.message).toMatch(
+        /has come to step "pay" before its earlier steps .*"charge".*changed\("pay"\)/,
       );
       await hotel.booking("renamed").approve();
       await bed.deploy(bookingSource());
