@@ -18,7 +18,7 @@ const RANDOM_SEEDS = Array.from({ length: 20 }, (_, at) => at + 1);
 /** Further seeds, each of which kills a mutant of test/mutants/calls. They run first. */
 const KILLING_SEEDS: Readonly<Record<string, readonly number[]>> = {
   branches: [31],
-  edits: [5, 63, 66, 173, 198, 219, 276, 286, 474, 1037, 1062],
+  edits: [5, 66, 173, 198, 219, 276, 286, 474, 619, 1037, 2002],
   interruptions: [23],
 };
 

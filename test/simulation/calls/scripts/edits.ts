@@ -48,13 +48,24 @@ export function deploysOf(
     when,
     isSafe: needsNoCare || isMarked || (edit === "remove step" && isAtRest),
   };
-  if (author.chance(0.35)) return [first];
+  // --accept-code refuses a call that is added before another of the same method and object, so
+  // the last deploy adds none.
+  const mustRevert = !first.isSafe && hasTwin(script, added);
+  if (author.chance(0.35) && !mustRevert) return [first];
+  if (edit === "remove call" && hasTwin(script, place)) return [first];
   const isAddedStep = edit === "add step" && !isMarked && isAtRest;
   if (isAddedStep && author.chance(0.4)) {
     return [first, { edit: "mark", script: write(marked), when, isSafe: true }];
   }
   const isSafe = isAddedStep || edit === "reorder keys" || (edit === "add read" && isAtRest);
   return [first, { edit: "revert", script, when, isSafe }];
+}
+
+function hasTwin(script: Script, task: Statement): boolean {
+  if (!("item" in task)) return false;
+  return statementsOf(script).some(
+    (one) => one !== task && "item" in one && one.kind === task.kind && one.object === task.object,
+  );
 }
 
 function additionOf(author: Author, edit: Edit): Statement {
