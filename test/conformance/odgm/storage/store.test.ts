@@ -195,7 +195,7 @@ describe("a program and stores of other formats", () => {
     });
     expect(await compact(dataDir)).toMatchObject({
       code: 3,
-      log: expect.stringMatching(/version 7/),
+      log: expect.stringMatching(/version 8/),
     });
     expect(filesOf(dataDir)).toEqual(before);
   });
