@@ -35,7 +35,9 @@ export interface AttemptTerms {
    * an older runner has begun.
    */
   readonly hasScopedKeys: boolean;
-  /** Those calls get derived keys from the call's id, even if it has a seed; see derived-keys.ts. */
+  /**
+   * Those calls get derived keys from the call's id, even if it has a seed; see derived-keys.ts.
+   */
   readonly hasCanonicalKeys?: boolean | undefined;
   /**
    * Determines the keys of the call's steps, nested calls, sends and alarms. Present in every

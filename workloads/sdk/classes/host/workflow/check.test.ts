@@ -8,12 +8,14 @@ import { encodeStepRecord } from "#api/workload/oaas/calls/step-records.ts";
 
 import { checkHandlerOf } from "../../../check.ts";
 import type { HostWorld } from "../../api/world.ts";
-import { method, OaaSObject } from "../../index.ts";
+import { method, OaaSObject, type Step } from "../../index.ts";
 import { classHandlers } from "../host.ts";
 
 const ran: string[] = [];
 
 class Order extends OaaSObject {
+  declare step: Step;
+
   async place(): Promise<void> {
     for (const name of ["charge", "ship"]) await this.step(name, () => ran.push(name));
   }

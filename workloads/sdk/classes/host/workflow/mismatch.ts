@@ -41,7 +41,8 @@ export function addedTask(method: string, task: Task, history: History): CodeCha
   // A new bug inside a `try` shows as the first task of its `catch`.
   const source = sourceOf([task.site]) ?? "there";
   const revert = `revert the edit if it should not get to ${source}`;
-  const fix = `${revert}, or write ${lineOf(task, history)} { the new code } else { the old code, if any }`;
+  const branches = "{ the new code } else { the old code, if any }";
+  const fix = `${revert}, or write ${lineOf(task, history)} ${branches}`;
   const rest = twin === undefined ? "" : ` (${argumentsOf(task, twin)})`;
   const name = twin === undefined ? nameOf(task) : `${nameOf(task)} with another argument`;
   const events = [`has come to ${task.label}${rest}`, `has come to ${name}`] as const;
@@ -85,8 +86,10 @@ export function changedArgument(method: string, task: Task, twin: PastTask): Cod
 /** The workflow has asked for a step that it had skipped at an earlier point. */
 export function movedStep(method: string, { label, slot }: Task): CodeChanged {
   const marker = `changed(${JSON.stringify(`move ${slot}`)})`;
-  const fix = `put the old place inside if (!(await ${marker})), and the new one inside if (await ${marker})`;
-  const text = `${method} has come to ${label}, which has run before an earlier wait: ${fix}; or keep its result with ${ACCEPT}`;
+  const fix =
+    `put the old place inside if (!(await ${marker})), ` +
+    `and the new one inside if (await ${marker}); or keep its result with ${ACCEPT}`;
+  const text = `${method} has come to ${label}, which has run before an earlier wait: ${fix}`;
   return new CodeChanged(text, text);
 }
 

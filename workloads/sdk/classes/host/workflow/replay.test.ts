@@ -225,7 +225,7 @@ it.each([undefined, "seed"])(
       }
       return "paid";
     });
-    job.world.readEntry = () => Promise.resolve(undefined);
+    job.world.readEntry = () => Promise.resolve({ version: 0n, value: undefined });
     job.terms = { ...SEEDED, seed };
     const { result, error } = await job.attempt();
     expect(result ?? error).toBe("paid");
