@@ -142,6 +142,9 @@ export class Requests {
     this.proposals.delete(outcome.id);
     switch (outcome.kind) {
       case "appended":
+        // A leader that returns can reuse the index of an entry that was cut from its log. Another
+        // replica may still have that entry and commit it.
+        this.giveUp(outcome.index);
         if (waiters.length === 0) return;
         this.waiting.set(outcome.index, { term: outcome.term, waiters: [...waiters] });
         return;
@@ -201,11 +204,7 @@ export class Requests {
 
   /** Ends the commands whose entries a snapshot up to `index` has replaced. */
   onSnapshotInstalled(index: LogIndex): void {
-    for (const [at, { waiters }] of this.waiting) {
-      if (at > index) continue;
-      this.waiting.delete(at);
-      for (const waiter of waiters) this.complete(waiter, { kind: "unknown" });
-    }
+    for (const at of this.waiting.keys()) if (at <= index) this.giveUp(at);
   }
 
   /**
@@ -225,11 +224,7 @@ export class Requests {
     this.ticks += 1;
     if (this.lostAtTick === undefined || this.ticks - this.lostAtTick < LINGER_TICKS) return;
     this.lostAtTick = undefined;
-    for (const [index, { term, waiters }] of this.waiting) {
-      if (stillLeads(term)) continue;
-      this.waiting.delete(index);
-      for (const waiter of waiters) this.complete(waiter, { kind: "unknown" });
-    }
+    for (const [index, { term }] of this.waiting) if (!stillLeads(term)) this.giveUp(index);
   }
 
   /** Ends all pending requests, which get no further outcome. */
@@ -245,6 +240,13 @@ export class Requests {
     for (const waiter of commands) this.complete(waiter, refused);
     for (const waiter of [...proposed, ...waiting]) this.complete(waiter, { kind: "unknown" });
     for (const done of reads) done(refused);
+  }
+
+  /** Tells the commands that wait for this entry that their outcome is unknown. */
+  private giveUp(index: LogIndex): void {
+    const waiters = this.waiting.get(index)?.waiters ?? [];
+    this.waiting.delete(index);
+    for (const waiter of waiters) this.complete(waiter, { kind: "unknown" });
   }
 
   private complete(waiter: Waiter | undefined, outcome: CommandOutcome): void {

@@ -191,7 +191,8 @@ export class GridWorld implements HostWorld {
     // A send needs the principal in the headers of its own request.
     if (request.secret !== "" && send === undefined) {
       signal?.throwIfAborted();
-      const options = ownOptions();
+      // The steps of other workflows wait behind a batch, so it must not last a whole attempt.
+      const options = { headers: handedOn(), timeoutMs: CALL_MS };
       const post = { request, bytes: name.length + result.length + (earlier?.result.length ?? 0) };
       const record = (one: RecordStepRequest) => this.#steps.recordStep(one, options);
       if (await this.#records.post({ ...post, send: record })) return { isCancelled: false };
