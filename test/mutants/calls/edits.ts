@@ -36,7 +36,7 @@ export const EDITS_MUTANTS: readonly Mutant[] = [
     id: "renamed-step-skipped",
     breaks: "A renamed step counts as a removed and an added one, and runs again.",
     file: "workloads/sdk/classes/host/workflow/replay.ts",
-    find: "if (added === undefined) this.#skipRemoved",
+    find: "if (added === undefined || this.#isBeforeWait) this.#skipRemoved",
     replace: "if (true) this.#skipRemoved",
     killers: [story("edits")],
   },

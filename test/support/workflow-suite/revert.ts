@@ -10,7 +10,7 @@ import { waitUntil } from "../wait.ts";
 import { bookingSource, type WorkflowBed } from "./sources.ts";
 
 const CALLERS = 20;
-/** Each caller books once in this time, and the callers are spread evenly over it. */
+/** Each caller books at most once in this time, and the callers are spread evenly over it. */
 const PACE_MS = 4_000;
 const PATIENCE_MS = 120_000;
 const ORDER = { cents: 500, waitMs: 3_600_000, eveMs: 0 };
@@ -39,7 +39,6 @@ class Orders {
   /** Lets each caller book once, and returns when all orders so far wait. */
   async settle(): Promise<void> {
     await Promise.all(Array.from({ length: CALLERS }, () => this.#book()));
-    for (const id of this.calls.keys()) await this.#resting(id);
   }
 
   /** Deploys while the callers book. */
@@ -52,9 +51,10 @@ class Orders {
     await Promise.all([this.#bed.deploy(source).finally(() => deployed.abort()), ...callers]);
   }
 
-  /** Approves an order. Only one that a deploy has stopped before its wait gets the remedy. */
+  /** Approves an order. Only one that a deploy has stopped at the added step gets the remedy. */
   async approve(id: string): Promise<void> {
     for (let call = await this.#resting(id); !call.wait; call = await this.#resting(id)) {
+      expect(call.last_error?.message).not.toMatch(/come to until .* steps "screen"/);
       const url = `${this.#urlOf(id)}/${call.id}/retry?accept_code=true`;
       const { status } = await fetch(url, { method: "POST" });
       process.stdout.write(`${id} was parked before its wait; accepting the code gave ${status}\n`);
@@ -81,6 +81,7 @@ class Orders {
   async #book(): Promise<void> {
     const id = `revert-${this.#count++}`;
     this.calls.set(id, await start(this.booking(id)).book(ORDER));
+    await this.#resting(id);
   }
 }
 

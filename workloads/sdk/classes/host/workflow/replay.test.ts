@@ -232,3 +232,19 @@ it.each([undefined, "seed"])(
   },
   PATIENCE_MS,
 );
+
+it.concurrent.each([
+  ["screen pay:1 !", "pay:1 ~w", "~w"],
+  ["screen pay:1 !", "renamed pay:1 ~w", undefined],
+  ["pay:1 screen !", "pay:1 ~w renamed", undefined],
+])(
+  "a workflow that was cut off in %j, and runs as %j, waits at %j",
+  async (before, after, wait) => {
+    const { run, effects } = open(true);
+    await run(before);
+    const had = effects();
+    const { report } = await run(after);
+    expect([report?.suspension?.name, effects()]).toEqual([wait, had]);
+  },
+  PATIENCE_MS,
+);

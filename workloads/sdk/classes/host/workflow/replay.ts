@@ -236,6 +236,17 @@ export class Replay {
     return [...this.#held].filter(({ task }) => this.#isNew(task));
   }
 
+  /**
+   * Whether only a wait is new, and the method is past the place of every missing step. The last
+   * attempt was then cut off just before that wait.
+   */
+  get #isBeforeWait(): boolean {
+    if (this.#heldResult !== undefined) return false;
+    const isPassed = ({ state, record, number }: PastTask): boolean =>
+      state === "finished" && record.role === "step" && number < this.#passed.result;
+    return [...this.#held].every(({ task }) => isWait(task)) && this.#missing.every(isPassed);
+  }
+
   #isNew({ slot }: Task): boolean {
     return (this.history.get(slot)?.state ?? "finished") === "finished";
   }
@@ -309,7 +320,7 @@ export class Replay {
     if (idleMs < STUCK_MS) return false;
     const [added] = this.#added;
     const result = this.#heldResult?.number;
-    if (added === undefined) this.#skipRemoved(result);
+    if (added === undefined || this.#isBeforeWait) this.#skipRemoved(result);
     else if (result !== undefined && !(this.#accepts && this.#waits.has(result))) {
       if (!this.#acceptPair()) this.#released = result;
     } else if (!this.#acceptPair() && !this.#acceptAdded(added)) this.#parkAt(added.task);
