@@ -4,6 +4,7 @@ import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 
 import { errorReasons, type Logger } from "#api/base/index.ts";
+import { disablePretenuring } from "#workloads/platform/functions/index.ts";
 import type { ShutdownStep } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 
@@ -53,6 +54,7 @@ export interface ProjectServer {
 export async function openServer(project: Project, options: ServerOptions): Promise<ProjectServer> {
   const { packageName, folder } = project;
   const { state, isReloading, log, tell } = options;
+  disablePretenuring();
   await mkdir(state, { recursive: true });
   const flush = await startTracing(process.env, "oaas-dev", log);
   const loading = new Loading();

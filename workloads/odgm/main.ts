@@ -3,6 +3,7 @@
 // refused.
 import { errorMessage, errorReasons, VERSION } from "#api/base/index.ts";
 import { BACKUP_REFUSED_CODE, renderReport } from "#api/workload/oaas/programs/backup.ts";
+import { disablePretenuring } from "#workloads/platform/functions/index.ts";
 import { createLogger, exitOnSignal, silentLogger } from "#workloads/platform/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 
@@ -50,6 +51,7 @@ if (commandLine.kind === "exit") {
 } else {
   const { config } = commandLine;
   memberClock.guard();
+  disablePretenuring();
   const log = createLogger({
     service: config.serviceName,
     level: config.logLevel,

@@ -7,3 +7,4 @@ export { FUNCTION_POOL_LIMITS, FunctionPool } from "./pool.ts";
 export type { FunctionCall, FunctionDone, FunctionPoolLimits } from "./pool.ts";
 export { lacksCapacity, refusedRunOf, runOf } from "./run-outcome.ts";
 export type { RunEnding } from "./run-outcome.ts";
+export { disablePretenuring } from "./young-heap.ts";
