@@ -46,6 +46,8 @@ export interface Invocation {
   timeLimit?: { readonly dueAtMs: number; readonly ownMs: number | undefined } | undefined;
   /** How long other code has blocked the process during this call. The watchdog adds. @internal */
   heldUpMs?: number;
+  /** The time that the call has lost before it arrived; see HELD_UP_HEADER. @internal */
+  readonly waitedMs?: number;
 }
 
 /** The successful answer of a function. */

@@ -5,6 +5,7 @@ import { ANY_HOST, errorMessage, type Logger } from "#api/base/index.ts";
 import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/oaas/calls/attempts.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import { DURABLE_HEADER, parseDurableAttempt } from "#api/workload/oaas/calls/durable.ts";
+import { HELD_UP_HEADER } from "#api/workload/oaas/calls/suspects.ts";
 import {
   FUNCTION_PORTS,
   parseRevision,
@@ -209,6 +210,7 @@ function invocationOf(
     carried,
     timeLimit: undefined,
     heldUpMs: 0,
+    waitedMs: Number(context.header(HELD_UP_HEADER)) || 0,
   };
 }
 

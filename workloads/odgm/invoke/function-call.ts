@@ -199,6 +199,7 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
       method: call.method === Method.INVOKE_OBJ ? "invokeObj" : "invokeFn",
       request,
       timeoutMs,
+      fullMs: fn.method ? Math.min(endsAt - startedAt, fn.timeoutMs || Infinity) : undefined,
       headers,
       limits: limitsOf(spec.options),
       concurrencyMax: fn.maxConcurrency,

@@ -42,6 +42,8 @@ export interface FunctionCall {
   /** Encoded request of that method. */
   readonly request: Uint8Array;
   readonly timeoutMs: number;
+  /** The time that a method should get. One that times out with much less of it is retried. */
+  readonly fullMs?: number | undefined;
   /** Headers that are passed on unchanged. */
   readonly headers?: Readonly<Record<string, string>>;
   /** Limits on the connections to this URL, which override those of the pool. */
@@ -395,7 +397,7 @@ export class FunctionPool {
       const onLate = (end: CallEnd): void =>
         watched?.judgeLate(functionFailure(end), fieldOf(connection.lastHead, REVISION_HEADER));
       const sent = connection.call(
-        { path, message, headers, timeoutMs, awaitsServer: isMethod },
+        { path, message, headers, timeoutMs, awaitsServer: isMethod, fullMs: call.fullMs },
         answer,
       );
       if (isMethod) sent.onLate = onLate;

@@ -3,6 +3,7 @@ import type { Duplex } from "node:stream";
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import { FIRST_KEY_HEADER } from "#api/workload/oaas/calls/derived-keys.ts";
 import { EXCLUSIVE_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
+import { HELD_UP_HEADER, HELD_UP_SHARE } from "#api/workload/oaas/calls/suspects.ts";
 import { HpackEncoder, type FieldList } from "#workloads/core/net/http2/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 
@@ -23,6 +24,8 @@ export interface ClientRequest {
   readonly signal?: AbortSignal | undefined;
   /** Keeps the request until the server has spoken. The kernel accepts for a blocked server too. */
   readonly awaitsServer?: boolean;
+  /** The time that the call had at first. If it has lost much of that, the server is told. */
+  readonly fullMs?: number | undefined;
 }
 
 const CONNECT_MS = 20_000;
@@ -223,7 +226,7 @@ export class ClientConnection implements CallHost {
       ? Math.max(1, Math.ceil(call.endsAtMs - performance.now()))
       : givenMs;
     const { connection } = this.#transport;
-    const { path, headers, message } = request;
+    const { path, headers, message, fullMs = 0 } = request;
     this.#encoder.setPeerTableSize(connection.peerTableBytes);
     const fields = [
       ...[":method", "POST", ":scheme", this.#scheme, ":path", path],
@@ -231,6 +234,8 @@ export class ClientConnection implements CallHost {
       ...["grpc-accept-encoding", ACCEPTED_ENCODINGS, "grpc-timeout", `${timeoutMs}m`],
     ];
     for (const [name, value] of Object.entries(headers)) fields.push(name, value);
+    const lostMs = Math.floor(fullMs - timeoutMs);
+    if (lostMs > fullMs * HELD_UP_SHARE) fields.push(HELD_UP_HEADER, String(lostMs));
     const stream = connection.open(this.#encoder.encode(fields), call);
     call.stream = stream;
     stream.send(frameMessage(message), true);

@@ -5,6 +5,7 @@
 import { setMaxListeners } from "node:events";
 
 import { Crash_Cause } from "#api/gen/oaas-stream_pb.ts";
+import { HELD_UP_SHARE } from "#api/workload/oaas/calls/suspects.ts";
 
 import { FunctionError, notNow, ObjectError } from "../../errors.ts";
 import { timeoutOf } from "../api/decorators.ts";
@@ -13,9 +14,6 @@ import { messageOf } from "./error-codec.ts";
 import type { MethodCall } from "./method-call.ts";
 import { heldBack, isDelayed } from "./nested/crashes.ts";
 import { Waits } from "./waits.ts";
-
-/** A late call is not at fault if other calls have held it up for this share of its time. */
-const HELD_UP_SHARE = 1 / 4;
 
 /** Unwinds a request whose outcome the method must not see. {@link shielded} absorbs it. */
 export class Halt extends Error {}
@@ -179,8 +177,8 @@ export class Run {
   /** The retryable error of a call whose deadline has come because other calls held it up. */
   #heldUp(): Error | undefined {
     const { name, call, endMs } = this.#what;
-    if (this.dueAtMs < endMs || heldUpMsOf(call) < call.remainingMs * HELD_UP_SHARE)
-      return undefined;
+    const lostMs = heldUpMsOf(call) + (call.waitedMs ?? 0);
+    if (this.dueAtMs < endMs || lostMs < call.remainingMs * HELD_UP_SHARE) return undefined;
     const text = `${name} has run out of time while another call blocked its process`;
     return notNow(text, { details: { crash: { cause: Crash_Cause.BLOCKED } } });
   }
