@@ -11,9 +11,12 @@ import { verdictOf } from "./verdict.ts";
 /** Folder of the repository. */
 export const ROOT = join(import.meta.dirname, "..", "..");
 const REPORTS = join(ROOT, ".build", "mutants");
-/** The timeout of a test process. A process that hangs does not count as a kill. */
-const PROCESS_MS_MAX = 120_000;
-const TEST_MS_MAX = 30_000;
+/**
+ * The timeouts of a test process and of one test. A hang does not count as a kill. They are long,
+ * because mutants run at the lowest priority, and a busy cluster leaves them little time.
+ */
+const PROCESS_MS_MAX = 600_000;
+const TEST_MS_MAX = 150_000;
 const FOLDER_PROJECT = /^test\/(conformance|simulation|integration)\//;
 
 /** The exit code and output of a finished program. */

@@ -57,7 +57,7 @@ it.each(["workflows", "indexes", "crashes", ...SCRIPT_STORIES])(
       expect(await simulate({ story, seed })).toMatchObject({ seed, violations: [] });
     }
   },
-  120_000,
+  480_000,
 );
 
 it.each([
