@@ -138,7 +138,7 @@ export class CallInspection {
   }
 
   /**
-   * The key proves who has started the call: for a protected class, the gateway has hashed it with
+   * The key identifies the original caller: for a protected class, the gateway has hashed it with
    * the caller's id. Its rule was that of `fnId`, so a call of another method is not found.
    */
   async #interruptOwn(call: DataCall): Promise<Uint8Array> {

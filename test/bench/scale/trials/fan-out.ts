@@ -74,7 +74,7 @@ async function spread(bed: Bed, calls: number, faults: Faults) {
   };
   cluster.probes.takePeaks();
   const startedMs = performance.now();
-  const path = `${OBJECTS_PATH}/root/invokes/spread`;
+  const path = `${OBJECTS_PATH}/parent/invokes/spread`;
   const request = { method: "POST", path, key: "spread", json: sizes } as const;
   const [result] = await Promise.all([cluster.gateway.send(request), kill()]);
   const seconds = (performance.now() - startedMs) / 1000;

@@ -71,7 +71,7 @@ export async function notify(
   return outcome;
 }
 
-/** Takes the notices of other leaders. Only a strong read may show that nobody awaits one. */
+/** Takes the notices of other leaders. Only a strong read may show that a parent is gone. */
 export function serveNotices(leaders: Pick<Leaders, "serve">, stages: Stages): void {
   const answer = (asked: AskedLeader, respond: Responder): void => {
     const wish = { ...demandOf("Strong", undefined), waitMs: asked.timeoutMs };
