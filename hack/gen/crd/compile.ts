@@ -2,20 +2,28 @@
 // `@crd`; the types of its members `spec` and `status` are the schemas. The compiler works on the
 // files of any project.
 
-import { createGenerator } from "ts-json-schema-generator";
 import ts from "typescript";
 
 import { errorMessage } from "#api/base/index.ts";
 
 import { crdDocument } from "./document.ts";
-import type { ColumnTag, CrdParts, CrdTag, DocumentMetadata } from "./document.ts";
+import type {
+  ColumnTag,
+  ConversionService,
+  CrdParts,
+  CrdTag,
+  DocumentMetadata,
+} from "./document.ts";
+import { builtInNameOf } from "./kubernetes/parser.ts";
 import { createTypeProgram, diagnosticText, ownFiles, positionIn } from "./program.ts";
 import type { ProgramOptions } from "./program.ts";
 import { rulesOf } from "./rules.ts";
 import type { Schema } from "./schema.ts";
-import { descriptionOf, SCHEMA_TAGS, Sources, tagsOf } from "./source.ts";
-import { StructuralCompiler, type Definitions, type StructuralOptions } from "./structural.ts";
+import { SchemaSource } from "./schema-source.ts";
+import { descriptionOf, Sources } from "./source.ts";
+import { StructuralCompiler, type StructuralOptions } from "./structural.ts";
 import { structuralProblems } from "./structural-rules.ts";
+import { tagsOf } from "./tags.ts";
 
 /** The sources to compile and the compiler's options. */
 export interface CompileOptions {
@@ -26,6 +34,8 @@ export interface CompileOptions {
   readonly programs: readonly ProgramOptions[];
   /** Labels and annotations added to every CRD. */
   readonly metadata?: DocumentMetadata;
+  /** The Service of the webhook. Required if a kind has `conversion: "Webhook"`. */
+  readonly conversionService?: ConversionService;
   /** Refuses members without a description; default false. */
   readonly requireDescriptions?: boolean;
   /** The maximum length of a description in characters; unlimited if absent. */
@@ -57,23 +67,26 @@ export function compileCrds(options: CompileOptions): readonly CompiledCrd[] {
     (program) => attempt(() => compileProgram(program, options, attempt)) ?? [],
   );
   const byName = new Map<string, CrdParts[]>();
-  for (const part of parts) {
+  // A kind is in several programs if one file imports another.
+  for (const part of new Map(parts.map((one) => [one.where, one])).values()) {
     const name = `${part.crd.plural}.${part.crd.group}`;
     byName.set(name, [...(byName.get(name) ?? []), part]);
   }
   const compiled = [...byName.keys()].sort().flatMap((name) => {
     const versions = byName.get(name) ?? [];
-    const document = attempt(() => checked(crdDocument(versions, options.metadata ?? {})));
+    const document = attempt(() =>
+      checked(crdDocument(versions, options.metadata ?? {}, options.conversionService), versions),
+    );
     return document === undefined ? [] : [{ name, document }];
   });
-  if (problems.length > 0) throw new Error(problems.join("\n"));
+  if (problems.length > 0) throw new Error([...new Set(problems)].join("\n"));
   return compiled;
 }
 
-/** Checks a compiled CRD against the API server's rules. A violation is a bug in the compiler. */
-function checked(document: Schema): Schema {
-  const problems = structuralProblems(document);
-  if (problems.length > 0) throw new Error(`the compiler made a bad CRD:\n${problems.join("\n")}`);
+/** Checks a compiled CRD against the API server's rules, and names the line of its kind. */
+function checked(document: Schema, [first]: readonly CrdParts[]): Schema {
+  const problems = structuralProblems(document).map((problem) => `${first?.where}: ${problem}`);
+  if (problems.length > 0) throw new Error(problems.join("\n"));
   return document;
 }
 
@@ -83,10 +96,11 @@ function compileProgram(
   attempt: <T>(run: () => T) => T | undefined,
 ): readonly CrdParts[] {
   const program = createTypeProgram(given);
-  const sources = new Sources(ownFiles(program));
-  const lint = sources.lint();
+  const files = ownFiles(program);
+  const all = new Sources(files);
+  const lint = all.lint();
   if (lint.length > 0) throw new Error(lint.join("\n"));
-  const kinds = sources.kinds();
+  const kinds = all.kinds();
   if (kinds.length === 0) throw new Error(`${given.files.join(", ")}: no interface has @crd`);
   const schemas = new SchemaSource(program);
   const structural: StructuralOptions = {
@@ -94,6 +108,8 @@ function compileProgram(
     ...(options.descriptionMax === undefined ? {} : { descriptionMax: options.descriptionMax }),
   };
   return kinds.flatMap((kind) => {
+    // Versions in different files may use the same type names, so the kind's own file comes first.
+    const sources = new Sources([kind.getSourceFile(), ...files]);
     const part = attempt(() => compileKind({ kind, program, sources, schemas, structural }));
     return part === undefined ? [] : [part];
   });
@@ -104,30 +120,6 @@ function messageOf(cause: unknown): string {
   const diagnostic = (cause as { readonly diagnostic?: ts.Diagnostic }).diagnostic;
   const text = diagnostic === undefined ? errorMessage(cause) : diagnosticText(diagnostic);
   return text.replace(/Unknown node of kind "(\w+)"/, "$1 has no schema");
-}
-
-/** JSON schemas of type declarations of one program. */
-class SchemaSource {
-  readonly #generator: ReturnType<typeof createGenerator>;
-
-  constructor(program: ts.Program) {
-    this.#generator = createGenerator({
-      tsProgram: program,
-      expose: "all",
-      topRef: true,
-      jsDoc: "extended",
-      sortProps: true,
-      encodeRefs: true,
-      functions: "fail",
-      extraTags: [...SCHEMA_TAGS],
-    });
-  }
-
-  definitionsOf(node: ts.Node): Definitions {
-    const { definitions } = this.#generator.createSchemaFromNodes([node]);
-    // The generator returns plain JSON Schema, which the structural compiler reads key by key.
-    return (definitions ?? {}) as Definitions;
-  }
 }
 
 interface KindInput {
@@ -155,7 +147,10 @@ function compileKind(input: KindInput): CrdParts {
     try {
       const definitions = schemas.definitionsOf(member.declaration);
       const compiler = new StructuralCompiler(definitions, sources, structural);
-      return compiler.compile(member.declaration.name.text, path);
+      return compiler.compile(
+        builtInNameOf(member.declaration) ?? member.declaration.name.text,
+        path,
+      );
     } catch (cause) {
       const message = messageOf(cause);
       // Some errors of the schema generator have no source position, so add that of the kind.
@@ -200,8 +195,9 @@ function memberType({ kind, program }: KindInput, name: string): RootMember | un
     (one) => ts.isInterfaceDeclaration(one) || ts.isTypeAliasDeclaration(one),
   );
   const isPlain = declaration?.typeParameters === undefined;
-  if (declaration !== undefined && isPlain && !declaration.getSourceFile().isDeclarationFile) {
-    return { declaration, isOptional };
+  if (declaration !== undefined && isPlain) {
+    const isOwn = !declaration.getSourceFile().isDeclarationFile;
+    if (isOwn || builtInNameOf(declaration) !== undefined) return { declaration, isOptional };
   }
   const at = member.declarations?.[0] ?? kind;
   const where = positionIn(at.getSourceFile(), at.getStart());

@@ -20,8 +20,14 @@ export interface CrdTag {
   readonly storage?: boolean;
   /** Marks the version as deprecated. A string is the warning that clients receive. */
   readonly deprecated?: boolean | string;
-  /** The conversion strategy. Only None is supported, so every version has the same fields. */
-  readonly conversion?: string;
+  /** How versions are converted; one version says it for all. None needs equal fields. */
+  readonly conversion?: "None" | "Webhook";
+}
+
+/** The Service that answers conversions, on port 443 at `/convert`. */
+export interface ConversionService {
+  readonly namespace: string;
+  readonly name: string;
 }
 
 /** One entry of `@printcolumns`: a JSON path, or a field of a condition (`status` by default). */
@@ -32,6 +38,8 @@ export interface ColumnTag {
   readonly condition?: string;
   readonly field?: "status" | "reason" | "message";
   readonly priority?: number;
+  readonly format?: string;
+  readonly description?: string;
 }
 
 /** Everything that one version of a CRD is made of. */
@@ -57,20 +65,23 @@ export interface DocumentMetadata {
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-const TAG_TEXTS = ["group", "version", "plural", "singular", "scope"] as const;
-
 /**
  * The whole document; its name is `<plural>.<group>`. `versions` are all of one group and plural.
  * Throws an error that lists every problem with the line of its version.
  */
-export function crdDocument(versions: readonly CrdParts[], metadata: DocumentMetadata): Schema {
+export function crdDocument(
+  versions: readonly CrdParts[],
+  metadata: DocumentMetadata,
+  service?: ConversionService,
+): Schema {
   const problems = [...versions.flatMap(tagProblems), ...versionProblems(versions)];
   const [first] = versions;
   if (problems.length > 0 || first === undefined) throw new Error(problems.join("\n"));
   const { crd } = first;
   const schemas = [...versions].sort(byPriority).map(versionOf);
-  const several = schemas.length > 1;
-  if (several) refuseLosses(schemas, first.where);
+  const converted = versions.find((version) => version.crd.conversion === "Webhook");
+  if (converted === undefined) refuseLosses(schemas, first.where);
+  const conversion = converted === undefined ? { strategy: "None" } : webhookOf(converted, service);
   return {
     apiVersion: "apiextensions.k8s.io/v1",
     kind: "CustomResourceDefinition",
@@ -90,15 +101,22 @@ export function crdDocument(versions: readonly CrdParts[], metadata: DocumentMet
         ...(crd.shortNames === undefined ? {} : { shortNames: crd.shortNames }),
         ...(crd.categories === undefined ? {} : { categories: crd.categories }),
       },
-      ...(several ? { conversion: { strategy: "None" } } : {}),
+      ...(schemas.length > 1 || converted !== undefined ? { conversion } : {}),
       versions: schemas,
     },
   };
 }
 
+/** The CRD has no `caBundle`, because the operator sets it when it has its certificate. */
+function webhookOf({ where }: CrdParts, service: ConversionService | undefined): Schema {
+  if (service === undefined) {
+    throw new Error(`${where}: conversion Webhook needs --conversion-service NAMESPACE/NAME`);
+  }
+  const clientConfig = { service: { ...service, port: 443, path: "/convert" } };
+  return { strategy: "Webhook", webhook: { conversionReviewVersions: ["v1"], clientConfig } };
+}
+
 function tagProblems({ crd, where, scale, status }: CrdParts): readonly string[] {
-  const missing = TAG_TEXTS.filter((key) => typeof crd[key] !== "string" || crd[key] === "");
-  if (missing.length > 0) return [`${where}: @crd has no ${missing.join(", ")}`];
   const problems: string[] = [];
   if (!/^[a-z0-9-]+(\.[a-z0-9-]+)+$/.test(crd.group)) {
     problems.push(`group ${crd.group} is no domain with a dot`);
@@ -109,14 +127,8 @@ function tagProblems({ crd, where, scale, status }: CrdParts): readonly string[]
   if (crd.plural !== crd.plural.toLowerCase() || crd.singular !== crd.singular.toLowerCase()) {
     problems.push("plural and singular are lower-case");
   }
-  if (!["Namespaced", "Cluster"].includes(crd.scope)) {
-    problems.push(`scope ${crd.scope} is neither Namespaced nor Cluster`);
-  }
   if (scale !== undefined && status === undefined) {
     problems.push("@scale needs a status: the replicas that are there are read from it");
-  }
-  if (crd.conversion !== undefined && crd.conversion !== "None") {
-    problems.push(`conversion ${crd.conversion} is not built; only None, between equal fields, is`);
   }
   return problems.map((problem) => `${where}: ${problem}`);
 }
@@ -137,6 +149,9 @@ function versionProblems(versions: readonly CrdParts[]): readonly string[] {
     if (versions.findIndex((other) => other.crd.version === version.crd.version) !== index) {
       problems.push(`${version.where}: version ${version.crd.version} is there twice`);
     }
+  }
+  if (new Set(versions.flatMap(({ crd }) => crd.conversion ?? [])).size > 1) {
+    problems.push(`${first.where}: the versions name both conversion None and Webhook; choose one`);
   }
   const stored = versions.filter(({ crd }) => crd.storage !== false);
   if (stored.length !== 1) {
@@ -165,7 +180,7 @@ function refuseLosses(versions: readonly Schema[], where: string): void {
       const field = path.replace(/^[^.]+\./, "");
       const what = change === "FieldRemoved" ? "is not in every version" : "changes its type";
       return (
-        `${where}: ${field} ${what}: without a conversion webhook, which is not built, its ` +
+        `${where}: ${field} ${what}: without conversion: "Webhook" in @crd, its ` +
         "values would be pruned or refused"
       );
     });
@@ -202,9 +217,7 @@ function versionOf(parts: CrdParts): Schema {
             ...(parts.scale === undefined ? {} : { scale: parts.scale }),
           },
         }),
-    ...(parts.columns.length === 0
-      ? {}
-      : { additionalPrinterColumns: parts.columns.map((tag) => column(tag, parts.where)) }),
+    ...(parts.columns.length === 0 ? {} : { additionalPrinterColumns: parts.columns.map(column) }),
     ...(parts.selectable.length === 0
       ? {}
       : { selectableFields: parts.selectable.map((jsonPath) => ({ jsonPath })) }),
@@ -237,18 +250,17 @@ function withStart(status: Schema): Schema {
   return takes ? { ...status, default: { observedGeneration: -1 } } : status;
 }
 
-function column(tag: ColumnTag, where: string): Schema {
+function column(tag: ColumnTag): Schema {
   const jsonPath =
     tag.condition === undefined
       ? tag.jsonPath
       : `.status.conditions[?(@.type=="${tag.condition}")].${tag.field ?? "status"}`;
-  if (jsonPath === undefined) {
-    throw new Error(`${where}: column ${tag.name} has no jsonPath or condition`);
-  }
   return {
     name: tag.name,
     type: tag.type ?? "string",
     ...(tag.priority === undefined ? {} : { priority: tag.priority }),
+    ...(tag.format === undefined ? {} : { format: tag.format }),
+    ...(tag.description === undefined ? {} : { description: tag.description }),
     jsonPath,
   };
 }

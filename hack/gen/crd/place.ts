@@ -11,6 +11,8 @@ export interface Place {
   readonly item?: boolean;
   /** True while inside one variant of a union of objects. */
   readonly variant?: boolean;
+  /** True inside a type of Kubernetes, where users can add no bounds and choose no names. */
+  readonly isBuiltIn?: boolean;
   /** Named types that are being inlined, outermost first. */
   readonly inside: readonly string[];
   /** False below a list that is not a map: transition rules cannot work there. */

@@ -44,6 +44,14 @@ const HANDLED: readonly Row[] = [
   ["rules: written out, @immutable and @growonly", "rules"],
   ["subresources, columns, selectable fields, names", "subresources-and-columns"],
   ["several versions", "versions"],
+  [
+    "versions with a webhook",
+    "conversion-by-webhook",
+    { conversionService: { namespace: "system", name: "operator" } },
+  ],
+  ["tags: JSON5 without spaces, and YAML", "tag-syntax"],
+  ["tags: beside @nullable, and inherited", "tags-that-are-kept"],
+  ["types of Kubernetes: whole, in part and extended", "kubernetes-types"],
   ["generics, utility types, inheritance, intersections", "generics-and-utility-types"],
 ];
 
@@ -80,7 +88,8 @@ const REFUSED: readonly Row[] = [
   ["files that do not type-check", "type-error"],
   ["versions between which fields would be lost", "versions-that-lose-fields"],
   ["two stored versions", "versions-stored-twice"],
-  ["conversion webhooks", "conversion-by-webhook"],
+  ["tags that would be lost", "tags-that-are-wrong"],
+  ["a conversion webhook without a Service", "conversion-by-webhook"],
 ];
 
 describe("a supported construct compiles to its golden CRD", () => {

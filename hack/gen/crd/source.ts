@@ -1,63 +1,11 @@
-// Reads the source files of kinds: the tags on a kind's interface, the positions of members, and
+// Reads the source files of kinds: their descriptions, the positions of members, and
 // JSDoc that the schema generator would silently drop. ts-json-schema-generator ignores a comment
 // on the line of the opening brace, and every tag that it does not know.
 
 import ts from "typescript";
-import { parse } from "yaml";
 
 import { positionIn } from "./program.ts";
-
-/** The compiler's own tags, which the schema generator must pass on. */
-export const SCHEMA_TAGS = [
-  "x-kubernetes-int-or-string",
-  "x-kubernetes-list-map-keys",
-  "x-kubernetes-list-type",
-  "x-kubernetes-map-type",
-  "x-kubernetes-preserve-unknown-fields",
-  "x-kubernetes-validations",
-  "anyCase",
-  "growonly",
-  "immutable",
-  "recursionDepth",
-] as const;
-
-const KIND_TAGS = ["crd", "printcolumns", "scale", "selectable"] as const;
-
-const BASIC_TAGS = [
-  "asType",
-  "default",
-  "format",
-  "maxItems",
-  "maxLength",
-  "maxProperties",
-  "maximum",
-  "minItems",
-  "minLength",
-  "minProperties",
-  "minimum",
-  "multipleOf",
-  "nullable",
-  "pattern",
-  "uniqueItems",
-] as const;
-
-/** Tags that are meant for readers of the source. They do not appear in a schema. */
-export const READER_TAGS = [
-  "author",
-  "deprecated",
-  "example",
-  "experimental",
-  "internal",
-  "packageDocumentation",
-  "public",
-  "remarks",
-  "see",
-  "since",
-  "template",
-  "todo",
-] as const;
-
-const KNOWN_TAGS = new Set<string>([...SCHEMA_TAGS, ...KIND_TAGS, ...BASIC_TAGS, ...READER_TAGS]);
+import { isKind, tagProblems } from "./tags.ts";
 
 /** A type that has a name of its own. */
 type Declaration = ts.InterfaceDeclaration | ts.TypeAliasDeclaration;
@@ -110,7 +58,7 @@ export class Sources {
     return this.#files.flatMap((file) =>
       declarationsOf(file)
         .filter((declaration) => ts.isInterfaceDeclaration(declaration))
-        .filter((one) => ts.getJSDocTags(one).some((tag) => tag.tagName.text === "crd")),
+        .filter(isKind),
     );
   }
 
@@ -119,7 +67,7 @@ export class Sources {
     return this.#files.flatMap((file) =>
       declarationsOf(file).flatMap((declaration) => [
         ...droppedComments(file, declaration),
-        ...unknownTags(file, declaration),
+        ...tagProblems(declaration),
       ]),
     );
   }
@@ -180,17 +128,6 @@ function declarationsOf(file: ts.SourceFile): readonly Declaration[] {
   return file.statements.filter(isType);
 }
 
-/** The parsed tags of a kind's interface. Throws with its position if one cannot be read. */
-export function tagsOf(declaration: ts.InterfaceDeclaration): ReadonlyMap<string, unknown> {
-  const where = positionIn(declaration.getSourceFile(), declaration.getStart());
-  return new Map(
-    ts.getJSDocTags(declaration).map((tag) => {
-      const text = ts.getTextOfJSDocComment(tag.comment)?.trim() ?? "";
-      return [tag.tagName.text, parseTag(text, where, tag.tagName.text)];
-    }),
-  );
-}
-
 /** The description of an interface on one line. */
 export function descriptionOf(declaration: ts.InterfaceDeclaration): string {
   const texts = ts
@@ -198,16 +135,6 @@ export function descriptionOf(declaration: ts.InterfaceDeclaration): string {
     .filter((node) => ts.isJSDoc(node))
     .map((node) => ts.getTextOfJSDocComment(node.comment) ?? "");
   return texts.join(" ").replace(/\s+/g, " ").trim();
-}
-
-function parseTag(text: string, where: string, tag: string): unknown {
-  if (text === "") return true;
-  try {
-    // YAML's flow style parses the JSON5 used in tags, including escaped line ends.
-    return parse(text) as unknown;
-  } catch (cause) {
-    throw new Error(`${where}: @${tag} cannot be read`, { cause });
-  }
 }
 
 /** Every JSDoc comment inside a type must belong to one of its members. */
@@ -228,21 +155,5 @@ function droppedComments(file: ts.SourceFile, declaration: Declaration): readonl
         "put it on a line of its own above the member",
     );
   }
-  return problems;
-}
-
-function unknownTags(file: ts.SourceFile, declaration: Declaration): readonly string[] {
-  const problems: string[] = [];
-  const visit = (node: ts.Node): void => {
-    for (const tag of ts.getJSDocTags(node)) {
-      if (tag.parent.parent === node && !KNOWN_TAGS.has(tag.tagName.text)) {
-        problems.push(
-          `${positionIn(file, tag.getStart())}: @${tag.tagName.text} is not a tag of the compiler`,
-        );
-      }
-    }
-    ts.forEachChild(node, visit);
-  };
-  visit(declaration);
   return problems;
 }

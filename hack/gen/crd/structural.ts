@@ -66,13 +66,14 @@ const KNOWN = new Set<string>([
   ...PASSED,
   ..."type description format default enum const anyOf properties required".split(" "),
   ..."additionalProperties items uniqueItems anyCase growonly immutable recursionDepth".split(" "),
-  ..."deprecated examples title".split(" "),
+  ..."builtIn inherited deprecated examples title".split(" "),
   "x-kubernetes-int-or-string",
   "x-kubernetes-preserve-unknown-fields",
   "x-kubernetes-validations",
 ]);
 
 const OPAQUE: Schema = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
+const ANY_JSON: Schema = { "x-kubernetes-preserve-unknown-fields": true };
 
 /** Turns named types into structural schemas. Throws one error that lists every problem. */
 export class StructuralCompiler {
@@ -104,6 +105,11 @@ export class StructuralCompiler {
     return {};
   }
 
+  /** Refuses a breach of the conventions, which apply only to the user's own types. */
+  #refuseOwn(place: Place, problem: string): void {
+    if (place.isBuiltIn !== true) this.#refuse(place, problem);
+  }
+
   #node(given: Schema, place: Place): Schema {
     const resolved = this.#resolve(given, place);
     if (resolved === undefined) return {};
@@ -115,19 +121,30 @@ export class StructuralCompiler {
       this.#refuse(inner, "uniqueItems is quadratic; use @x-kubernetes-list-type set");
     }
     if (this.#options.requireDescriptions && place.item !== true && place.trail.length > 0) {
-      if (typeof schema["description"] !== "string") this.#refuse(place, "has no description");
+      const isOwn = place.isBuiltIn !== true;
+      if (isOwn && typeof schema["description"] !== "string")
+        this.#refuse(place, "has no description");
     }
     const { bare, nullable } = this.#withoutNull(schema, inner);
-    const shape = this.#shape(bare, inner);
+    const shape = this.#shape(
+      bare,
+      bare["builtIn"] === true ? { ...inner, isBuiltIn: true } : inner,
+    );
+    if (
+      bare["format"] !== undefined &&
+      ["array", "boolean", "object"].includes(String(shape["type"]))
+    ) {
+      this.#refuse(inner, "@format has no effect here; move it to the type of a string or number");
+    }
     const out: Record<string, unknown> = { ...this.#text(schema), ...shape };
-    for (const key of PASSED) if (schema[key] !== undefined) out[key] = schema[key];
+    for (const key of PASSED) if (bare[key] !== undefined) out[key] = bare[key];
     if (nullable) out["nullable"] = true;
-    const { rules, problems } = rulesOf(schema, inner.correlatable);
+    const { rules, problems } = rulesOf(bare, inner.correlatable);
     for (const problem of problems) this.#refuse(inner, problem);
     const all = [...ruleList(shape), ...rules];
     if (all.length > 0) out["x-kubernetes-validations"] = all;
     else delete out["x-kubernetes-validations"];
-    if (schema["default"] !== undefined) this.#default(schema["default"], out, inner);
+    if (bare["default"] !== undefined) this.#default(bare["default"], out, inner);
     return out;
   }
 
@@ -218,6 +235,7 @@ export class StructuralCompiler {
   #shape(schema: Schema, place: Place): Schema {
     if (schema["x-kubernetes-int-or-string"] === true) return this.#intOrString(schema, place);
     if (schema["x-kubernetes-preserve-unknown-fields"] === true) {
+      if (place.isBuiltIn === true && schema["type"] === undefined) return ANY_JSON;
       return schema["type"] === "array"
         ? this.#refuse(place, "an opaque list has no structural form; tag the type of its items")
         : OPAQUE;
@@ -270,7 +288,7 @@ export class StructuralCompiler {
         const problem = `enum value ${JSON.stringify(value)} is no string`;
         return this.#refuse(place, problem);
       }
-      if (schema["anyCase"] !== true && !ENUM_VALUE.test(value)) {
+      if (schema["anyCase"] !== true && place.isBuiltIn !== true && !ENUM_VALUE.test(value)) {
         return this.#refuse(
           place,
           `enum value ${JSON.stringify(value)} is not CamelCase; tag it @anyCase if the words ` +
@@ -303,8 +321,11 @@ export class StructuralCompiler {
     }));
     const merged = mergeVariants(variants);
     if ("problem" in merged) return this.#refuse(place, merged.problem);
-    const own = shapes.flatMap(ruleList);
-    if (own.length === 0) return merged.schema;
+    // Rules that all variants share, as from a common base, hold for the union.
+    if (new Set(shapes.map((shape) => JSON.stringify(ruleList(shape)))).size === 1) {
+      const rules = [merged.schema, ...shapes.slice(0, 1)].flatMap(ruleList);
+      return { ...merged.schema, "x-kubernetes-validations": rules };
+    }
     return this.#refuse(place, "rules on a variant of a union would hold for all; put them here");
   }
 
@@ -321,12 +342,12 @@ export class StructuralCompiler {
       const member = properties[name];
       if (member === undefined) continue;
       const inner = this.#memberPlace(name, member, place);
-      if (!/^[a-z][A-Za-z0-9]*$/.test(name)) this.#refuse(inner, "is not camelCase");
+      if (!/^[a-z][A-Za-z0-9]*$/.test(name)) this.#refuseOwn(inner, "is not camelCase");
       if (YAML_WORDS.test(name)) {
         this.#refuse(inner, "is no string in YAML 1.1 unless quoted; kubectl would not find it");
       }
       if (member["default"] !== undefined && required.includes(name)) {
-        this.#refuse(inner, "is required and has a default; make it optional");
+        this.#refuseOwn(inner, "is required and has a default; make it optional");
       }
       compiled[name] = this.#node(member, inner);
     }
@@ -350,6 +371,7 @@ export class StructuralCompiler {
       // The discriminator literal of a variant needs no description.
       item: place.variant === true && member["const"] !== undefined,
       variant: false,
+      isBuiltIn: member["builtIn"] === true,
     };
   }
 
@@ -361,11 +383,11 @@ export class StructuralCompiler {
       );
     }
     if (schema["maxProperties"] === undefined) {
-      this.#refuse(place, `a map needs @maxProperties${COST}`);
+      this.#refuseOwn(place, `a map needs @maxProperties${COST}`);
     }
     const inner = { ...place, path: `${place.path}.*`, item: true };
     const value = { maxLength: MAP_TEXT_MAX, ...(additional as Schema) };
-    const plain = (additional as Schema)["type"] === "string";
+    const plain = (additional as Schema)["type"] === "string" && place.isBuiltIn !== true;
     return {
       type: "object",
       additionalProperties: this.#node(plain ? value : (additional as Schema), inner),
@@ -377,7 +399,7 @@ export class StructuralCompiler {
     if (items === undefined || Array.isArray(items)) {
       return this.#refuse(place, "a tuple has no structural form; use an interface");
     }
-    if (schema["maxItems"] === undefined) this.#refuse(place, `a list needs @maxItems${COST}`);
+    if (schema["maxItems"] === undefined) this.#refuseOwn(place, `a list needs @maxItems${COST}`);
     const listType = schema["x-kubernetes-list-type"];
     const correlatable = place.correlatable && listType === "map";
     const inner = { ...place, path: `${place.path}[]`, item: true, correlatable };
@@ -394,7 +416,7 @@ export class StructuralCompiler {
         this.#listMap(schema, compiled, place);
         break;
       default:
-        this.#refuse(place, "a list needs @x-kubernetes-list-type atomic, set or map");
+        this.#refuseOwn(place, "a list needs @x-kubernetes-list-type atomic, set or map");
     }
     if (listType !== "atomic" && compiled["nullable"] === true) {
       this.#refuse(place, `the items of a list of type ${String(listType)} cannot be null`);
@@ -430,7 +452,7 @@ export class StructuralCompiler {
       this.#refuse(place, `format ${String(format)} is ignored by the API server`);
     }
     if (schema["maxLength"] === undefined && !BOUNDED_FORMATS.has(String(format))) {
-      this.#refuse(place, `a string needs @maxLength${COST}`);
+      this.#refuseOwn(place, `a string needs @maxLength${COST}`);
     }
     return { type: "string", ...(format === undefined ? {} : { format }) };
   }
@@ -443,7 +465,7 @@ export class StructuralCompiler {
     const { minimum, maximum } = schema;
     const exact = Number.MAX_SAFE_INTEGER;
     if (typeof minimum !== "number" || typeof maximum !== "number") {
-      this.#refuse(place, "an integer needs @minimum and @maximum");
+      this.#refuseOwn(place, "an integer needs @minimum and @maximum");
     } else if (minimum < -exact || maximum > exact) {
       this.#refuse(place, "an integer beyond 2^53 must be a string");
     }

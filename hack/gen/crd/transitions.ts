@@ -14,7 +14,7 @@ export interface HeldField {
   /** The value assumed for an unset field. Omit it only for a required field. */
   readonly default?: string | number | boolean;
   /** Advice for the user, added to the rule's message. */
-  readonly mend: string;
+  readonly mend?: string;
 }
 
 /** A field that cannot change, or only in one way. */
@@ -26,13 +26,13 @@ export interface ImmutableField extends HeldField {
 /** The rules of `@immutable`. */
 export function immutableRules(fields: readonly ImmutableField[]): readonly Schema[] {
   return fields.map((held) => {
-    const { field, except, mend } = held;
+    const { field, except } = held;
     const [now, before] = [valueOf(held, "self"), valueOf(held, "oldSelf")];
     const allowed = except && ` || (${before} == '${except.from}' && ${now} == '${except.to}')`;
     const limit = except && `can only change from ${except.from} to ${except.to}`;
     return {
       rule: `${now} == ${before}${allowed ?? ""}`,
-      message: `${field} ${limit ?? "is immutable"}: ${mend}`,
+      message: `${field} ${limit ?? "is immutable"}${adviceOf(held)}`,
       fieldPath: `.${field}`,
     };
   });
@@ -51,9 +51,13 @@ export function growOnlyRules(fields: readonly GrowingField[]): readonly Schema[
       (held.unless === undefined ? "" : `(${held.unless}) || `) +
       `quantity(string(${valueOf(held, "self")}))` +
       `.compareTo(quantity(string(${valueOf(held, "oldSelf")}))) >= 0`,
-    message: `${held.field} cannot shrink: ${held.mend}`,
+    message: `${held.field} cannot shrink${adviceOf(held)}`,
     fieldPath: `.${held.field}`,
   }));
+}
+
+function adviceOf({ mend }: HeldField): string {
+  return mend === undefined ? "" : `: ${mend}`;
 }
 
 /**

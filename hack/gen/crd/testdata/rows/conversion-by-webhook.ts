@@ -9,7 +9,7 @@ export interface ConversionByWebhookV1beta1 {
 
 /** What it is. */
 export interface ConversionByWebhookV1beta1Spec {
-  readonly a?: "A" | "B";
+  readonly old?: "A" | "B";
 }
 
 /**
