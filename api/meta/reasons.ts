@@ -97,6 +97,7 @@ export const REASONS = {
   NodeNotReady: "NodeNotReady",
   Forbidden: "Forbidden",
   ApplyFailed: "ApplyFailed",
+  ReconcileFailed: "ReconcileFailed",
   NotFound: "NotFound",
   NotJoined: "NotJoined",
   Revoked: "Revoked",

@@ -57,6 +57,7 @@ function common<T extends OdgmBackup | OdgmRestore>(kind: Kind<T>, defaults: Bac
       return held === undefined ? [] : { held };
     },
     calls: ({ calls }: PlanWithCalls) => calls,
+    staysReadyIfCallsFail: true,
     act,
     requeueAfterMs: ({ missing, runs }: Observed, { nextMs }: PlanWithCalls, now: Date) => {
       // No watch reports that the pod of a Job was refused.

@@ -56,6 +56,7 @@ import { SiteMemory } from "./site-memory.ts";
 import type { CollectionFields } from "./status.ts";
 import { electionGraceMs } from "./status/elections.ts";
 import { computeSharedStatus } from "./status/grid.ts";
+import { retainedEvents } from "./status/retained.ts";
 
 /** A call together with the collection that it belongs to. */
 export interface CollectionCallFor {
@@ -246,9 +247,11 @@ export function odgmCollectionController(
     calls: ({ calls, collection }) => calls.map((call) => ({ collection, call })),
     urgentCalls: (observed, now) =>
       planTrustUpdate(observed, now).map((call) => ({ collection: observed.collection, call })),
+    staysReadyIfCallsFail: true,
     act: async (calls, at) => {
       for (const call of calls) await make(call, at, memory);
     },
+    events: ({ classes }, plan) => (classes === undefined ? retainedEvents(plan.view, plan) : []),
     computeStatus: statusWith(defaults),
     statusGraceMs: ({ collection }, { groups, view }) =>
       electionGraceMs(collection.status, groups, view.members),

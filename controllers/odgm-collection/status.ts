@@ -38,7 +38,6 @@ import {
 import type { Told } from "./status/missing-pods.ts";
 import { missingPods, withoutNewPodTrouble, withPodCause } from "./status/missing-pods.ts";
 import { summarize, type Summary } from "./status/partitions.ts";
-import { retainedEvents } from "./status/retained.ts";
 import { protectionConditions } from "./status/protection.ts";
 import { ordinalsProblem, siteFields, withSiteView } from "./status/site.ts";
 import { replicasApart, survivedFailure } from "./status/survival.ts";
@@ -365,6 +364,6 @@ export function computeStatus(
       service: collectionNames(namespace, name).service,
     },
     conditions: drafts(observed, plan, { data, summary, isStuck }),
-    events: [...conversionEvents(observed, plan), ...retainedEvents(observed, plan)],
+    events: conversionEvents(observed, plan),
   };
 }

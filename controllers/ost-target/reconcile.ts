@@ -91,6 +91,7 @@ export function ostTargetController(defaults: TargetDefaults, port: TargetPort):
       next.isOutdated || pod?.mounting !== undefined ? POLL_MS : undefined,
     render,
     calls: (next) => next.calls,
+    staysReadyIfCallsFail: true,
     act,
     computeStatus: (observed, next) => computeStatus(observed, next, next.isOutdated),
     finalizer: {

@@ -12,7 +12,8 @@ export {
 } from "./kinds/kind.ts";
 export type { Kind, KubeObject, Live, LiveObject, ObjectKey } from "./kinds/kind.ts";
 export type { ConditionDraft } from "#api/meta/index.ts";
-export { child, defineController, index, refuseFields, watch } from "./controller/types.ts";
+export { defineController, type ControllerDeclaration } from "./controller/define.ts";
+export { child, index, refuseFields, watch } from "./controller/types.ts";
 export type {
   AnyController,
   Change,

@@ -8,6 +8,7 @@ import type { Change, ChangeSet, Child, Refusal } from "../controller/types.ts";
 import { describeObject, keyOf, type KubeObject, type Live } from "../kinds/kind.ts";
 import type { Metrics } from "../base/metrics.ts";
 import { claimOf } from "./claim.ts";
+import { ownershipPatch } from "./create-only.ts";
 import type { DecideContext, Held, Planned } from "./decide.ts";
 import { CHANGED, decideChildren, inventoryOf, lookup, placeOf } from "./decide.ts";
 import { differences } from "./match.ts";
@@ -87,7 +88,7 @@ export class Applier {
     rendered: readonly Child[],
     signal: AbortSignal,
   ): Promise<ApplyResult> {
-    const names = stampNames(parent.kind.group);
+    const names = stampNames(parent.labelPrefix);
     const planned = decideChildren(this.#context, parent, rendered, names);
     const progress: Progress = { changes: [], changed: false };
     const conflict = planned.find((one) => one.step.kind === "conflict");
@@ -141,7 +142,7 @@ export class Applier {
     which: "out-of-reach" | "all",
     signal: AbortSignal,
   ): Promise<ApplyResult> {
-    const names = stampNames(parent.kind.group);
+    const names = stampNames(parent.labelPrefix);
     const progress: Progress = { changes: [], changed: false };
     const doomed = (one: Held): boolean => which === "all" || isDoomed(one, parent);
     return this.#prune({ parent, planned: [], names, doomed }, progress, signal);
@@ -149,7 +150,7 @@ export class Applier {
 
   /** The existing children of `parent`, identified by owner label and owner annotation. */
   inventory(parent: Parent): readonly Held[] {
-    return inventoryOf(this.#context, parent, stampNames(parent.kind.group));
+    return inventoryOf(this.#context, parent, stampNames(parent.labelPrefix));
   }
 
   /**
@@ -190,6 +191,7 @@ export class Applier {
     for (const one of planned) {
       if (one.declared.dryRun !== true) continue;
       if (!isWritable(one)) continue;
+      if (one.child.createOnly && one.step.kind === "update") continue;
       try {
         await one.target.client.apply(one.declared.kind, one.child.object, {
           ...this.#applyOptions(one, signal),
@@ -252,7 +254,7 @@ export class Applier {
         const migration = { from, to, subresource: "", signal };
         await migrateManagedFields(client, kind, one.step.live, migration);
       }
-      const answer = await client.apply(one.declared.kind, object, this.#applyOptions(one, signal));
+      const answer = await this.#send(parent, one, this.#applyOptions(one, signal));
       this.#applied(parent, one, answer, progress);
       return undefined;
     } catch (cause) {
@@ -287,22 +289,27 @@ export class Applier {
           cause: new TransportError("object is going"),
         };
       }
-      const answer = await client.apply(one.declared.kind, object, {
+      const found: Writable = { ...one, step: { kind: "update", live, paths: [], migrate: false } };
+      const answer = await this.#send(parent, found, {
         fieldManager: this.#options.fieldManager,
         expect: { uid: live.metadata.uid },
         signal,
       });
-      this.#applied(
-        parent,
-        { ...one, step: { kind: "update", live, paths: [], migrate: false } },
-        answer,
-        progress,
-      );
+      this.#applied(parent, found, answer, progress);
       this.#doubtCacheIfMissing(parent, one, answer);
       return undefined;
     } catch (cause) {
       return this.#failure(one, object, cause, progress, signal);
     }
+  }
+
+  /** Applies a child, or patches only the ownership of an existing `createOnly` child. */
+  #send(parent: Parent, one: Writable, options: ApplyOptions): Promise<Live> {
+    const { child, declared, step, key } = one;
+    const { client } = one.target;
+    return child.createOnly && step.kind === "update"
+      ? client.jsonPatch(declared.kind, key, ownershipPatch(child, step.live, parent), options)
+      : client.apply(declared.kind, child.object, options);
   }
 
   /**
@@ -436,7 +443,7 @@ function isWritable(one: Planned): one is Writable {
 
 /** True if the child must be deleted with its parent and the garbage collector cannot do so. */
 function isDoomed({ target, live }: Held, parent: Parent): boolean {
-  const prune = live.metadata.annotations?.[stampNames(parent.kind.group).prune];
+  const prune = live.metadata.annotations?.[stampNames(parent.labelPrefix).prune];
   const { namespace = "" } = live.metadata;
   return prune === undefined && !isWithinReach(parent, { cluster: target.name, namespace });
 }

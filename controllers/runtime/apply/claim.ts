@@ -23,8 +23,10 @@ export function claimOf(live: Live, parent: Parent, names: StampNames, adopt: bo
       ? { kind: "predecessor" }
       : { kind: "foreign", owner: `${controller.kind} ${controller.name}` };
   }
-  if (controller?.uid === uid) return { kind: "ours" };
   const owner = live.metadata.annotations?.[names.owner];
+  const rival = owner === undefined && !adopt ? rivalOf(live, parent) : undefined;
+  if (rival !== undefined) return { kind: "foreign", owner: rival };
+  if (controller?.uid === uid) return { kind: "ours" };
   // The annotation names this parent, perhaps with another uid: the child was kept, orphaned or
   // handed over.
   if (owner === ownerText(parent)) return { kind: "ours" };
@@ -32,4 +34,13 @@ export function claimOf(live: Live, parent: Parent, names: StampNames, adopt: bo
   const label = live.metadata.labels?.[names.ownerUid];
   if (adopt || label === uid) return { kind: "ours" };
   return { kind: "foreign", owner: label === undefined ? "an unknown owner" : `uid ${label}` };
+}
+
+/** Describes another controller of the same parent, if the object has that controller's marks. */
+function rivalOf(live: Live, parent: Parent): string | undefined {
+  for (const [key, value] of Object.entries(live.metadata.annotations ?? {})) {
+    const [prefix, name] = key.split("/");
+    if (name === "owner" && value === ownerText(parent)) return `the controller of ${prefix}`;
+  }
+  return undefined;
 }

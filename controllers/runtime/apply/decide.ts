@@ -12,6 +12,7 @@ import type { Child, ChildKind } from "../controller/types.ts";
 import type { Live, ObjectKey } from "../kinds/kind.ts";
 import { describeObject, isOfKind, keyOf, keyText, kindId } from "../kinds/kind.ts";
 import { claimOf } from "./claim.ts";
+import { ownershipChanges } from "./create-only.ts";
 import { differences } from "./match.ts";
 import type { Parent, StampedChild, StampNames } from "./stamp.ts";
 import { contentHash, ownerText, stampChild } from "./stamp.ts";
@@ -107,7 +108,7 @@ export function inventoryOf(
 ): readonly Held[] {
   const { uid } = parent.object.metadata;
   const owner = ownerText(parent);
-  const index = ownerIndex(parent.kind.group);
+  const index = ownerIndex(parent.labelPrefix);
   const isOtherController = (one: OwnerReference): boolean =>
     one.controller === true && one.uid !== uid;
   return context.targets.all().flatMap((target) =>
@@ -144,6 +145,11 @@ function decide(
     if (live === undefined) return { kind: "unchanged" };
     if (live.metadata.annotations?.[names.owner] === child.handOver) return { kind: "unchanged" };
   }
+  // An object that was read and is gone by now must not come back: a Job would run twice.
+  const wasRead = child.createOnly && child.object.metadata.uid !== undefined;
+  if (wasRead && (live === undefined || live.metadata.deletionTimestamp !== undefined)) {
+    return { kind: "unchanged" };
+  }
   if (live === undefined) return { kind: "create" };
   const claim = claimOf(live, parent, names, child.adopt);
   switch (claim.kind) {
@@ -177,6 +183,10 @@ function mismatch(
   live: Live,
 ): { readonly paths: readonly string[]; readonly migrate: boolean } {
   const { child, declared, content } = one;
+  if (child.createOnly) {
+    const members = Object.keys(ownershipChanges(child, live, parent));
+    return { paths: members.map((name) => `metadata.${name}`), migrate: false };
+  }
   const { memory } = one.target;
   const { uid } = parent.object.metadata;
   const migrate = context.formerManagers.some((former) => isHeldBy(live, former, ""));

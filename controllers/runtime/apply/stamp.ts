@@ -11,7 +11,7 @@ import type { Child, PolicyChild } from "../controller/types.ts";
 import { keyOf, keyText, type KubeObject, type Live } from "../kinds/kind.ts";
 import { plain } from "./plain.ts";
 
-/** The label and annotation names for the parent's API group. */
+/** The label and annotation names of one controller. */
 export interface StampNames {
   /** Label: the uid of the parent. Objects created from a child's template may carry it too. */
   readonly ownerUid: string;
@@ -26,13 +26,13 @@ export interface StampNames {
   readonly applied: string;
 }
 
-/** The label and annotation names for an API group. */
-export function stampNames(group: string): StampNames {
+/** The label and annotation names for a label prefix. */
+export function stampNames(prefix: string): StampNames {
   return {
-    ownerUid: ownerUidLabel(group),
-    owner: `${group}/owner`,
-    prune: `${group}/prune`,
-    applied: `${group}/applied-fields`,
+    ownerUid: ownerUidLabel(prefix),
+    owner: `${prefix}/owner`,
+    prune: `${prefix}/prune`,
+    applied: `${prefix}/applied-fields`,
   };
 }
 
@@ -49,12 +49,16 @@ export interface StampedChild {
   readonly basedOn?: string;
   /** See {@link PolicyChild.prerequisite}. */
   readonly prerequisite?: true;
+  /** See {@link PolicyChild.createOnly}. */
+  readonly createOnly: boolean;
 }
 
 /** The parent of a set of children. */
 export interface Parent {
   readonly kind: KindId;
   readonly object: Live;
+  /** The label prefix of the controller that renders the children. */
+  readonly labelPrefix: string;
 }
 
 /** The parent as `Kind/namespace/name`, which stays the same when the parent is recreated. */
@@ -102,13 +106,17 @@ export function stampChild(
   const what = `${rendered.kind} ${rendered.metadata.name ?? ""}`;
   const how = namespace === "" ? "without" : "with";
   assert(options.namespaced === (namespace !== ""), `${what} is rendered ${how} a namespace`);
-  const { cluster = "", handOver } = policy;
+  const { cluster = "", handOver, createOnly = false } = policy;
+  assert(
+    createOnly || rendered.metadata.managedFields === undefined,
+    `${what} is rendered as it was read; to keep it, render { object, createOnly: true }`,
+  );
   const mayRefer = isWithinReach(parent, { cluster, namespace });
   const ownership =
     mayRefer && handOver === undefined ? (policy.ownership ?? "Reference") : "Label";
   const prune =
     policy.prune === "Keep" ? "Keep" : !mayRefer && policy.ownership === "Label" ? "Orphan" : "";
-  const names = stampNames(parent.kind.group);
+  const names = stampNames(parent.labelPrefix);
   const owned = { [names.ownerUid]: parent.object.metadata.uid };
   const object: KubeObject = {
     ...rendered,
@@ -133,6 +141,7 @@ export function stampChild(
     object: withAnnotation(object, names.applied, applied),
     cluster,
     ownership,
+    createOnly,
     adopt: policy.adopt ?? false,
     ...(handOver === undefined ? {} : { handOver: ownerTextOf(handOver) }),
     ...(policy.basedOn === undefined ? {} : { basedOn: policy.basedOn }),

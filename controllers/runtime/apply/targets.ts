@@ -40,25 +40,25 @@ export function openTargets(options: TargetsOptions): Targets {
 export function remoteView(
   targets: Targets,
   name: string,
-  options: { readonly group: string; readonly signal: AbortSignal },
+  options: { readonly labelPrefix: string; readonly signal: AbortSignal },
 ): RemoteView | undefined {
   const target = name === "" ? undefined : targets.get(name);
   if (target === undefined) return undefined;
-  const reader = new CacheReader(target.view, options.signal, options.group);
+  const reader = new CacheReader(target.view, options.signal, options.labelPrefix);
   return { reader, reachable: target.problem() === undefined };
 }
 
 function join(cluster: Cluster, { controller, onChild }: TargetsOptions): Target {
-  const { group } = controller.kind;
+  const { labelPrefix } = controller;
   const informers: Informer[] = [];
   for (const child of controller.children) {
     if (child.clusters !== "Any") continue;
     const informer = cluster.informers.want({
       kind: child.kind,
-      labelSelector: stampNames(group).ownerUid,
+      labelSelector: stampNames(labelPrefix).ownerUid,
       metadataOnly: child.metadataOnly ?? false,
     });
-    informer.store.addIndex(ownerIndex(group), ownerIndexValues(group));
+    informer.store.addIndex(ownerIndex(labelPrefix), ownerIndexValues(labelPrefix));
     informer.store.subscribe((change) => onChild(change, child));
     informers.push(informer);
   }

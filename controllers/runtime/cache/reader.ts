@@ -8,13 +8,13 @@ import { keyOf, keyText, kindId, type Kind, type Live, type ObjectKey } from "..
 import type { Informer } from "./informers.ts";
 
 /** The name of the index by owner uid, which every informer of a controller has. */
-export function ownerIndex(group: string): string {
-  return `owner-uid:${group}`;
+export function ownerIndex(labelPrefix: string): string {
+  return `owner-uid:${labelPrefix}`;
 }
 
 /** Returns the function that computes an object's values in the owner index. */
-export function ownerIndexValues(group: string): (object: Live) => readonly string[] {
-  const label = ownerUidLabel(group);
+export function ownerIndexValues(labelPrefix: string): (object: Live) => readonly string[] {
+  const label = ownerUidLabel(labelPrefix);
   return (object) => {
     const uid = object.metadata.labels?.[label];
     return uid === undefined ? [] : [uid];
@@ -43,15 +43,15 @@ export class CacheReader implements Reader {
   readonly #ownerIndex: string;
   readonly #remote: (name: string) => RemoteView | undefined;
 
-  /** `group` is the one whose inventory label {@link owned} looks up. */
+  /** `labelPrefix` is that of the inventory label which {@link owned} looks up. */
   constructor(
     view: View,
     signal: AbortSignal,
-    group: string,
+    labelPrefix: string,
     remote: (name: string) => RemoteView | undefined = () => undefined,
   ) {
     this.#view = view;
-    this.#ownerIndex = ownerIndex(group);
+    this.#ownerIndex = ownerIndex(labelPrefix);
     this.#remote = remote;
     this.signal = signal;
   }

@@ -215,8 +215,8 @@ export class Reflector {
     if (this.#version === "") {
       const labels = { kind: this.#options.kind.kind, reason: this.#relistReason };
       if (this.#isInstalled) this.#options.metrics.relists.inc(labels);
-      if (this.#streamingList && (await this.#streamList(signal))) return;
-      await this.#pageList(signal);
+      if (!this.#streamingList) await this.#pageList(signal);
+      else if (await this.#streamList(signal)) return;
     }
     const response = await this.#open(signal, this.#watchQuery());
     try {
@@ -253,8 +253,8 @@ export class Reflector {
   }
 
   /**
-   * Runs a streaming list and its watch. Returns false to fall back to a plain list, as in
-   * client-go.
+   * Runs a streaming list and its watch. Returns false if it fell back to a plain list, as
+   * client-go does.
    */
   async #streamList(signal: AbortSignal): Promise<boolean> {
     const mark = this.#options.store.mark(this.#options.namespace);
@@ -270,10 +270,11 @@ export class Reflector {
       if (this.#version !== "" || signal.aborted) throw cause;
       const isUnknown = isRejected(cause);
       if (!isUnknown && !isOpen) throw cause;
+      // Streaming is to blame only if a plain list works: a bad selector is refused in both.
+      await this.#pageList(signal);
       if (isUnknown) this.#streamingList = false;
-      this.#log.info("streaming lists are not supported, paging instead", {
-        cause: errorMessage(cause),
-      });
+      const what = isUnknown ? "streaming lists are not supported" : "a streaming list failed";
+      this.#log.info(`${what}, paging instead`, { cause: errorMessage(cause) });
       return false;
     }
   }

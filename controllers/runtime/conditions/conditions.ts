@@ -74,7 +74,9 @@ function transitionTime(before: Condition | undefined, now: Date): string {
 }
 
 /** The conditions that the outcome imposes, overriding the controller's drafts. */
-function demanded(input: ConditionInput): readonly ConditionDraft[] {
+export function demanded(
+  input: Pick<ConditionInput, "outcome" | "escapeAnnotation">,
+): readonly ConditionDraft[] {
   const { outcome } = input;
   switch (outcome.kind) {
     case "applied":

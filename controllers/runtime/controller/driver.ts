@@ -5,15 +5,19 @@ import { REASONS } from "#api/meta/index.ts";
 
 import type { ApplyResult } from "../apply/apply-set.ts";
 import { annotateSpan } from "../base/tracing.ts";
+import { ApiError, TransportError } from "../client/errors.ts";
 import { addFinalizer, hasFinalizer, removeFinalizer } from "../finalizers/finalizers.ts";
 import { keyText, parseKey, type Live, type ObjectKey } from "../kinds/kind.ts";
 import { Ending } from "./ending.ts";
 import type { Pass, PassResult, StepsOptions } from "./steps.ts";
 import { isEdited, isHeld, retryOf, sooner, Steps } from "./steps.ts";
+import { isPassing } from "./tell.ts";
 import type { ChangeSet, Outcome, Rendered } from "./types.ts";
 
 /** The retry delay after a refusal, which may end without an event (quota, a name conflict). */
 const REFUSED_RETRY_MS = 10_000;
+/** Errors of the API server change the status only after this many retries: 5 to 10 seconds. */
+const API_FAILURES_TOLERATED = 11;
 
 /**
  * Runs one pass for one object: calls the controller's functions in order and carries out their
@@ -25,14 +29,14 @@ const REFUSED_RETRY_MS = 10_000;
 export class Driver {
   readonly #options: StepsOptions;
   readonly #steps: Steps;
-  readonly #ending: Ending;
+  readonly ending: Ending;
   /** The uid of each key, used to drop remembered state when the object is deleted. */
   readonly #uids = new Map<string, string>();
 
   constructor(options: StepsOptions) {
     this.#options = options;
     this.#steps = new Steps(options);
-    this.#ending = new Ending(options, this.#steps);
+    this.ending = new Ending(options, this.#steps);
   }
 
   /** One pass. Throws what `observe` and the API server's faults throw; the caller retries. */
@@ -40,9 +44,48 @@ export class Driver {
     try {
       return await this.#pass(key, signal);
     } catch (cause) {
-      const reader = this.#options.reader(signal);
-      this.#options.teller.failure(reader.get(this.#steps.kind, key), cause, signal);
+      // The watchdog reports a timeout, because an aborted pass can no longer write.
+      if (!signal.aborted && !isPassing(cause)) await this.#failed(key, cause, signal);
       throw cause;
+    }
+  }
+
+  /** Reports an error in an Event and in the status, without calling the controller's functions. */
+  async reportFailure(key: ObjectKey, cause: unknown, signal: AbortSignal): Promise<void> {
+    const live = this.#options.reader(signal).get(this.#steps.kind, key);
+    if (live === undefined || !this.#options.serves(live)) return;
+    this.#remember(key, live);
+    this.#options.teller.failure(live, cause);
+    const isOfApiServer = cause instanceof ApiError || cause instanceof TransportError;
+    if (isOfApiServer && this.#options.failures(key) < API_FAILURES_TOLERATED) return;
+    const said = { reason: REASONS.ReconcileFailed, message: errorMessage(cause) };
+    const leftMs = this.ending.timeLeftMs(live);
+    await this.#steps.writeFailure(
+      live,
+      leftMs === undefined
+        ? { kind: "failed", ...said, changeSet: { changes: [], changed: false, complete: false } }
+        : { kind: "finalizing", ...said, overdue: leftMs === 0 },
+      signal,
+    );
+  }
+
+  /** Releases the object if it has the escape annotation. May run beside an aborted pass. */
+  async escape(key: ObjectKey, signal: AbortSignal): Promise<PassResult> {
+    const reader = this.#options.reader(signal);
+    const live = reader.get(this.#steps.kind, key);
+    if (live === undefined || !this.ending.isEscaped(live)) return { kind: "done" };
+    const result = await this.ending.escape(this.#begin(key, reader, live), signal);
+    if (result.kind === "gone") this.#forget(key);
+    return result;
+  }
+
+  async #failed(key: ObjectKey, cause: unknown, signal: AbortSignal): Promise<void> {
+    try {
+      await this.reportFailure(key, cause, signal);
+    } catch (second) {
+      // The caller logs the first error and retries the pass, which reports again.
+      const fields = { object: keyText(key), cause: errorMessage(second) };
+      if (!isPassing(second)) this.#options.logger.warn("cannot report a failed pass", fields);
     }
   }
 
@@ -65,26 +108,32 @@ export class Driver {
     const deleting = live.metadata.deletionTimestamp !== undefined;
     // Without our finalizer there is nothing to undo: the garbage collector deletes the children.
     if (deleting && !hasFinalizer(live, this.#steps.finalizer.name)) return { kind: "done" };
+    if (deleting && this.ending.isEscaped(live)) return this.escape(key, signal);
     const observed = await this.#steps.spec.observe(key, reader, this.#steps.spec.port);
     if (observed === undefined) return { kind: "gone" };
-    const plan = this.#steps.spec.plan(observed, this.#steps.now(), this.#steps.spec.defaults);
+    const pass = this.#begin(key, reader, live);
+    pass.observed = observed;
+    pass.plan = this.#steps.spec.plan(observed, this.#steps.now(), this.#steps.spec.defaults);
+    if (!deleting) return this.#reconcile(pass, signal);
+    const result = await this.ending.pass(pass, signal);
+    if (result.kind === "gone") this.#forget(key);
+    return result;
+  }
+
+  #begin(key: ObjectKey, reader: Pass["reader"], live: Live): Pass {
     const { logger } = this.#options;
     let log: Logger | undefined;
-    const pass: Pass = {
+    return {
       key,
       reader,
       live,
-      observed,
-      plan,
+      observed: undefined,
+      plan: undefined,
       // Create the logger lazily: few passes log, and a child logger costs more than most passes.
       get log() {
         return (log ??= logger.child({ object: keyText(key), ...correlationOf(live) }));
       },
     };
-    if (!deleting) return this.#reconcile(pass, signal);
-    const result = await this.#ending.pass(pass, signal);
-    if (result.kind === "gone") this.#forget(key);
-    return result;
   }
 
   async #reconcile(pass: Pass, signal: AbortSignal): Promise<PassResult> {
@@ -96,8 +145,10 @@ export class Driver {
     let waitMs = 0;
     if ("refused" in rendered) {
       outcome = { kind: "refused", refusal: rendered.refused };
+      this.#tellActions(pass, outcome);
       const statusWaitMs = await this.#steps.writeStatus(pass, outcome, signal);
-      await this.#callUrgent(pass, signal);
+      const failed = await this.#callUrgent(pass, signal);
+      if (failed !== undefined) return failed;
       if (statusWaitMs > 0) return { kind: "refused", retryAfterMs: statusWaitMs };
       if (rendered.refused.isPolled !== true) return { kind: "refused" };
       return { kind: "done", requeueAfterMs: REFUSED_RETRY_MS };
@@ -110,25 +161,62 @@ export class Driver {
       this.#steps.tell(pass, result.changeSet);
       waitMs = this.#unasked(pass, result.changeSet);
       changed = result.changeSet.changed;
-      if (changed) await this.#steps.observeAgain(pass);
     }
+    this.#tellActions(pass, outcome);
+    const hasCalled = outcome.kind === "applied" && calls.length > 0;
+    if (changed || hasCalled) await this.#steps.observeAgain(pass);
     await this.#letGo(pass, rendered, signal);
     const statusWaitMs = await this.#steps.writeStatus(pass, outcome, signal);
-    if (outcome.kind !== "applied") await this.#callUrgent(pass, signal);
-    const concluded = this.#conclude(pass, outcome, failure);
+    const failed = outcome.kind === "applied" ? undefined : await this.#callUrgent(pass, signal);
+    const concluded = failed ?? this.#conclude(pass, outcome, failure);
     if (concluded.kind !== "done") return concluded;
     // Our own writes trigger no pass, so their consequences are handled here.
-    const follows = changed && this.#follows(pass, { rendered, calls });
+    const follows = (changed || hasCalled) && this.#follows(pass, { rendered, calls });
     return sooner(concluded, [
       ...(statusWaitMs > 0 ? [statusWaitMs] : []),
-      ...(follows ? [waitMs] : []),
+      ...(follows && changed ? [waitMs] : []),
+      ...this.#followUp(pass, { hasCalled, follows }),
     ]);
   }
 
-  /** Runs after the status is written, so that a failing call does not hide a refusal. */
-  async #callUrgent(pass: Pass, signal: AbortSignal): Promise<void> {
+  #tellActions(pass: Pass, outcome: Outcome): void {
+    const events = this.#steps.spec.events?.(pass.observed, pass.plan, outcome);
+    if (events !== undefined) this.#options.teller.draft(pass.live, events);
+  }
+
+  /**
+   * The delay of the next pass, if this one's calls left work to do. No watch reports their effect,
+   * and a backend may show it late.
+   */
+  #followUp(
+    pass: Pass,
+    done: { readonly hasCalled: boolean; readonly follows: boolean },
+  ): readonly number[] {
+    const { limits } = this.#options;
+    const key = keyText(pass.key);
+    const hasCallsLeft = (): boolean => (this.#steps.spec.calls?.(pass.plan) ?? []).length > 0;
+    if (done.hasCalled && (done.follows || (hasCallsLeft() && !this.#steps.isReady(pass)))) {
+      return [limits.followUpMs(key, done.follows)];
+    }
+    limits.endFollowUps(key);
+    return [];
+  }
+
+  /**
+   * Runs after the status is written, and returns a failure instead of throwing it, so that a
+   * failing call does not hide a refusal.
+   */
+  async #callUrgent(pass: Pass, signal: AbortSignal): Promise<PassResult | undefined> {
     const calls = this.#steps.spec.urgentCalls?.(pass.observed, this.#steps.now());
-    await this.#steps.call(calls ?? [], signal);
+    try {
+      await this.#steps.call(calls ?? [], signal);
+      return undefined;
+    } catch (cause) {
+      if (signal.aborted || isPassing(cause)) throw cause;
+      this.#options.teller.failure(pass.live, cause);
+      pass.log.warn("pass failed", { cause: errorMessage(cause) });
+      return { kind: "failed", ...retryOf(cause) };
+    }
   }
 
   /** True if, after this pass's writes, another pass would render or call something different. */
@@ -138,12 +226,13 @@ export class Driver {
   ): boolean {
     const rendered = this.#steps.render(pass);
     const calls = this.#steps.spec.calls?.(pass.plan) ?? [];
-    return !isDeepStrictEqual({ rendered, calls }, done);
+    if (calls.length > 0 && !isDeepStrictEqual(calls, done.calls)) return true;
+    return !isDeepStrictEqual(rendered, done.rendered);
   }
 
   /** Counts child writes that no edit caused against the limits. Returns how long to wait. */
   #unasked(pass: Pass, changeSet: ChangeSet): number {
-    if (isEdited(pass.live)) return 0;
+    if (this.#options.controller.writesStatus && isEdited(pass.live)) return 0;
     const waitMs = this.#options.limits.changedChildren(keyText(pass.key), changeSet);
     if (waitMs > 0) this.#options.contested(pass.key);
     return waitMs;
@@ -181,8 +270,7 @@ export class Driver {
       return {
         outcome: {
           kind: "failed",
-          reason: REASONS.Unreachable,
-          message: errorMessage(cause),
+          ...this.#steps.callFailed(pass, cause),
           changeSet: result.changeSet,
         },
         failure: cause,

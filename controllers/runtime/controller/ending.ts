@@ -1,10 +1,11 @@
-import { errorMessage } from "#api/base/index.ts";
-import { REASONS } from "#api/meta/index.ts";
+import { isDeepStrictEqual } from "node:util";
 
-import { removeFinalizer } from "../finalizers/finalizers.ts";
-import type { Live } from "../kinds/kind.ts";
+import { conditions as types, REASONS } from "#api/meta/index.ts";
+
+import { hasFinalizer, removeFinalizer } from "../finalizers/finalizers.ts";
+import { keyText, type Live } from "../kinds/kind.ts";
 import type { Pass, PassResult, Steps, StepsOptions } from "./steps.ts";
-import { retryOf, sooner } from "./steps.ts";
+import { conditionsOf, retryOf, sooner } from "./steps.ts";
 import type { Finalization, Outcome } from "./types.ts";
 
 const FINALIZING_REQUEUE_MS = 10_000;
@@ -32,18 +33,41 @@ export class Ending {
     this.#steps = steps;
   }
 
+  /** True if our finalizer holds the deleted object, and a user has asked to skip it. */
+  isEscaped(live: Live): boolean {
+    const { escapeAnnotation } = this.#steps.finalizer;
+    return this.#isFinalizing(live) && live.metadata.annotations?.[escapeAnnotation] === "true";
+  }
+
+  /** The time until the finalizer is overdue, or 0; undefined unless the object waits for it. */
+  timeLeftMs(live: Live): number | undefined {
+    if (!this.#isFinalizing(live)) return undefined;
+    const deletedAtMs = Date.parse(live.metadata.deletionTimestamp ?? "");
+    const waitedMs = this.#options.world.clock.nowMs() - deletedAtMs;
+    return Math.max(0, this.#steps.finalizer.timeoutMs - waitedMs);
+  }
+
+  /** True if the finalizer is overdue and the status does not say so. */
+  isSilentlyOverdue(live: Live): boolean {
+    if (this.timeLeftMs(live) !== 0) return false;
+    if (!this.#options.controller.writesStatus) return true;
+    const stalled = conditionsOf(live).find(({ type }) => type === types.STALLED);
+    return stalled?.reason !== REASONS.CleanupTimedOut;
+  }
+
+  /** Releases an object without its cleanup. Needs no observation, as the backend may be dead. */
+  async escape(pass: Pass, signal: AbortSignal): Promise<PassResult> {
+    await this.#abandon(pass, signal);
+    return this.#release(pass, this.#steps.finalizer.name, signal);
+  }
+
   /**
    * Runs one pass for an object that is being deleted and carries our finalizer. Cleans up, and
    * removes the finalizer once the cleanup is complete.
    */
   async pass(pass: Pass, signal: AbortSignal): Promise<PassResult> {
-    const { name, escapeAnnotation, timeoutMs } = this.#steps.finalizer;
-    if (pass.live.metadata.annotations?.[escapeAnnotation] === "true") {
-      await this.#abandon(pass, signal);
-      return this.#release(pass, name, signal);
-    }
-    const { defaults, finalizer } = this.#steps.spec;
-    const verdict = finalizer?.finalize(pass.observed, this.#steps.now(), defaults) ?? DONE;
+    const { name } = this.#steps.finalizer;
+    const verdict = this.#finalize(pass);
     const undone = await this.#undo(pass, verdict, signal);
     const { failure, changed = false } = undone;
     let { problem } = undone;
@@ -51,8 +75,8 @@ export class Ending {
       problem = (await this.#cleanUp(pass, signal)) ?? (await this.#unseen(pass, signal));
       if (problem === undefined) return this.#release(pass, name, signal);
     }
-    const deletedAtMs = Date.parse(pass.live.metadata.deletionTimestamp ?? "");
-    const overdue = this.#options.world.clock.nowMs() - deletedAtMs >= timeoutMs;
+    const followUpMs = problem === undefined ? await this.#followUp(pass, verdict) : [];
+    const overdue = this.timeLeftMs(pass.live) === 0;
     const said =
       problem ??
       (verdict.kind === "waiting"
@@ -66,7 +90,27 @@ export class Ending {
     return sooner(result, [
       ...(statusWaitMs > 0 ? [statusWaitMs] : []),
       ...(changed && verdict.kind === "waiting" ? [0] : []),
+      ...followUpMs,
     ]);
+  }
+
+  #isFinalizing(live: Live): boolean {
+    const isDeleted = live.metadata.deletionTimestamp !== undefined;
+    return isDeleted && hasFinalizer(live, this.#steps.finalizer.name);
+  }
+
+  #finalize(pass: Pass): Finalization<unknown> {
+    const { defaults, finalizer } = this.#steps.spec;
+    return finalizer?.finalize(pass.observed, this.#steps.now(), defaults) ?? DONE;
+  }
+
+  /** Observes the effect of the verdict's calls. Returns the next pass's delay if they had one. */
+  async #followUp(pass: Pass, verdict: Finalization<unknown>): Promise<readonly number[]> {
+    if (verdict.kind === "done" || (verdict.calls ?? []).length === 0) return [];
+    await this.#steps.observeAgain(pass);
+    const next = this.#finalize(pass);
+    if (isDeepStrictEqual(next, verdict)) return [];
+    return [this.#options.limits.followUpMs(keyText(pass.key), true)];
   }
 
   /**
@@ -161,14 +205,14 @@ export class Ending {
       return { changed };
     } catch (cause) {
       if (signal.aborted) throw cause;
-      const problem = { reason: REASONS.Unreachable, message: errorMessage(cause) };
+      const problem = this.#steps.callFailed(pass, cause);
       return { problem, failure: cause };
     }
   }
 
   /** Counts the children that are neither kept nor still wanted. */
   #leftOver(pass: Pass, wanted: number): number {
-    const keep = `${this.#steps.kind.group}/prune`;
+    const keep = `${this.#options.controller.labelPrefix}/prune`;
     const inventory = this.#options.applier
       .inventory(this.#steps.parent(pass))
       .filter(({ live }) => live.metadata.annotations?.[keep] !== "Keep");
@@ -182,7 +226,7 @@ export class Ending {
     const left = await removeFinalizer(client, this.#steps.kind, pass.live, options);
     const { uid } = pass.live.metadata;
     pass.log.info("finalizer removed", { finalizer: name });
-    if (left !== undefined && (left.metadata.finalizers ?? []).length > 0) {
+    if (left !== undefined && isLingering(left)) {
       ownWrites.wrote(informers, this.#steps.kind, left, pass.key);
       return { kind: "done" };
     }
@@ -190,6 +234,13 @@ export class Ending {
     ownWrites.deleted(informers, this.#steps.kind, { key: pass.key, uid }, pass.key);
     return { kind: "gone" };
   }
+}
+
+/** True if a deleted object stays: for finalizers, a Pod's grace period or a Namespace's content. */
+function isLingering({ apiVersion, kind, metadata }: Live): boolean {
+  const { finalizers = [], deletionGracePeriodSeconds = 0 } = metadata;
+  const isNamespace = apiVersion === "v1" && kind === "Namespace";
+  return finalizers.length > 0 || deletionGracePeriodSeconds > 0 || isNamespace;
 }
 
 /** True if the object was deleted with `kubectl delete --cascade=orphan`. */

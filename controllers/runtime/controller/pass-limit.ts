@@ -19,9 +19,10 @@ export interface PassLimit {
 
 /**
  * Resolves with `ended` when `work` settles, or `stuck` if it ignores its signal. Never rejects.
+ * `interrupt` aborts the signal before the timeout.
  */
 export function runPass(
-  work: (signal: AbortSignal) => Promise<void>,
+  work: (signal: AbortSignal, interrupt: () => void) => Promise<void>,
   limit: PassLimit,
 ): Promise<"ended" | "stuck"> {
   const { timers, abort } = limit;
@@ -46,6 +47,6 @@ export function runPass(
     abort.addEventListener("abort", end, { once: true });
     if (abort.aborted) end();
     const ended = (): void => finish("ended");
-    work(own.signal).then(ended, ended);
+    work(own.signal, end).then(ended, ended);
   });
 }

@@ -42,7 +42,7 @@ export function leasePermissions(leaseName: string, namespace: string): readonly
 
 /**
  * The rights that the framework needs for this controller: one rule per kind, and none for features
- * that the controller does not declare (finalizer, children, former field managers).
+ * that the controller does not declare (status, finalizer, children, former field managers).
  */
 export function requiredPermissions(controller: AnyController): readonly PermissionRule[] {
   const { kind, spec, children } = controller;
@@ -55,9 +55,14 @@ export function requiredPermissions(controller: AnyController): readonly Permiss
     verbs: ["update"],
     scope,
   };
+  const status: PermissionRule = {
+    ...owner,
+    resources: [`${kind.plural}/status`],
+    verbs: ["patch"],
+  };
   return [
     { apiGroups: group, resources: [kind.plural], verbs: own, scope },
-    { apiGroups: group, resources: [`${kind.plural}/status`], verbs: ["patch"], scope },
+    ...(controller.writesStatus ? [status] : []),
     // blockOwnerDeletion needs this under the admission plugin
     // OwnerReferencesPermissionEnforcement.
     ...(children.length === 0 ? [] : [owner]),
@@ -67,13 +72,15 @@ export function requiredPermissions(controller: AnyController): readonly Permiss
 }
 
 /** True if the framework writes more than the status of the controller's own objects. */
-function changesOwn({ kind, spec, children }: AnyController): boolean {
+function changesOwn({ kind, spec, children, writesStatus }: AnyController): boolean {
   // The garbage collector cannot reach these children, so their parent gets a finalizer.
   const isRemote = (child: ChildKind): boolean =>
     child.clusters === "Any" ||
     (kind.namespaced && (!child.kind.namespaced || child.namespaces !== undefined));
   return (
-    spec.finalizer !== undefined || spec.formerManagers !== undefined || children.some(isRemote)
+    spec.finalizer !== undefined ||
+    (writesStatus && spec.formerManagers !== undefined) ||
+    children.some(isRemote)
   );
 }
 

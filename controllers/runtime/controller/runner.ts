@@ -30,6 +30,7 @@ import { WriteLimits } from "./write-limits.ts";
 import type { PassResult } from "./steps.ts";
 import { Teller } from "./tell.ts";
 import type { AnyController, Matters, WatchedKind } from "./types.ts";
+import { Watchdog } from "./watchdog.ts";
 
 /** A controller, and the services that all controllers of a manager share. */
 export interface RunnerOptions {
@@ -66,6 +67,7 @@ export class ControllerRunner {
   readonly name: string;
   /** The kind that the controller reconciles. */
   readonly kind: KindId;
+  readonly controller: AnyController;
   readonly leaderOnly: boolean;
   readonly #options: RunnerOptions;
   readonly #log: Logger;
@@ -73,6 +75,7 @@ export class ControllerRunner {
   readonly #view: View;
   readonly #targets: Targets;
   readonly #driver: Driver;
+  readonly #watchdog: Watchdog;
   readonly #wakeReader: CacheReader;
   readonly #ownWrites: OwnWrites;
   readonly #limits: WriteLimits;
@@ -87,6 +90,7 @@ export class ControllerRunner {
     this.#options = options;
     this.name = controller.name;
     this.kind = controller.kind;
+    this.controller = controller;
     this.leaderOnly = controller.spec.leaderOnly ?? true;
     this.#log = options.logger.child({ controller: controller.name });
     this.#primary = informers.want({ kind: controller.kind });
@@ -138,6 +142,14 @@ export class ControllerRunner {
       logger: this.#log,
       serves: options.serves,
       contested: (key) => this.#queue?.contested(keyText(key)),
+      failures: (key) => this.#queue?.failures(keyText(key)) ?? 0,
+    });
+    this.#watchdog = new Watchdog({
+      driver: this.#driver,
+      timers: world.timers,
+      logger: this.#log,
+      objects: () => [...this.#primary.store.values()].filter(options.serves),
+      wake: (key) => this.#queue?.add(keyText(key), "change"),
     });
     metrics.maxConcurrent.set({ controller: controller.name }, this.#concurrency);
     metrics.activeWorkers.set({ controller: controller.name }, 0);
@@ -186,10 +198,12 @@ export class ControllerRunner {
     const ends = (this.#options.controller.spec.sources ?? []).map((source) =>
       source.start((key) => this.wake(key)),
     );
+    this.#watchdog.start(abort);
     const workers = Array.from({ length: this.#concurrency }, () => this.#work(queue, abort));
     try {
       await Promise.all(workers);
     } finally {
+      await this.#watchdog.stop();
       for (const end of ends) end();
       stop.removeEventListener("abort", close);
       this.#queue = undefined;
@@ -208,9 +222,9 @@ export class ControllerRunner {
   }
 
   #reader(signal: AbortSignal): CacheReader {
-    const { group } = this.#options.controller.kind;
-    const remote = (name: string) => remoteView(this.#targets, name, { group, signal });
-    return new CacheReader(this.#view, signal, group, remote);
+    const { labelPrefix } = this.controller;
+    const remote = (name: string) => remoteView(this.#targets, name, { labelPrefix, signal });
+    return new CacheReader(this.#view, signal, labelPrefix, remote);
   }
 
   get #concurrency(): number {
@@ -220,13 +234,13 @@ export class ControllerRunner {
   /** Asks for every informer that the controller declares and listens to it. */
   #declare(): View {
     const { controller, informers } = this.#options;
-    const { group } = controller.kind;
+    const { labelPrefix } = controller;
     const used: Informer[] = [this.#primary];
     this.#primary.store.subscribe((change) => this.#primaryChanged(change));
     for (const child of controller.children) {
       const informer = informers.want({
         kind: child.kind,
-        labelSelector: stampNames(group).ownerUid,
+        labelSelector: stampNames(labelPrefix).ownerUid,
         metadataOnly: child.metadataOnly ?? false,
         ...(child.namespaces === undefined ? {} : { namespaces: child.namespaces }),
       });
@@ -252,7 +266,7 @@ export class ControllerRunner {
       informer.onInstalledChange(() => {
         for (const object of this.#primary.store.values()) this.wake(keyOf(object));
       });
-      informer.store.addIndex(ownerIndex(group), ownerIndexValues(group));
+      informer.store.addIndex(ownerIndex(labelPrefix), ownerIndexValues(labelPrefix));
       for (const declared of controller.spec.indexes ?? []) {
         if (kindId(declared.kind) !== kindId(informer.kind)) continue;
         // The cast is safe because the index and the informer have the same kind.
@@ -263,7 +277,8 @@ export class ControllerRunner {
   }
 
   #primaryChanged(change: StoreChange): void {
-    const priority = priorityOf(change);
+    const { writesStatus } = this.controller;
+    const priority = !writesStatus && isUncountedEdit(change) ? "edit" : priorityOf(change);
     const { serves } = this.#options;
     const { matters } = this.#options.controller.spec;
     const { object, previous } = change;
@@ -278,13 +293,17 @@ export class ControllerRunner {
       return;
     }
     if (priority !== "edit" && !isWorth(change, matters)) return;
+    if (priority === "edit" && previous !== undefined) {
+      this.#limits.endFollowUps(keyText(keyOf(object)));
+      if (!writesStatus) this.#limits.edited(keyText(keyOf(object)));
+    }
     this.#wakeBy(change, keyOf(object), priority);
   }
 
   #childChanged(change: StoreChange, matters: Matters<never> | undefined): void {
     if (!isWorth(change, matters)) return;
-    const { group, kind } = this.#options.controller.kind;
-    const names = stampNames(group);
+    const { kind } = this.kind;
+    const names = stampNames(this.controller.labelPrefix);
     for (const state of [change.object, change.previous]) {
       const uid = state?.metadata.labels?.[names.ownerUid];
       if (uid !== undefined) {
@@ -306,7 +325,7 @@ export class ControllerRunner {
    * another pass when the cache catches up.
    */
   #childLeftSecondCache(change: StoreChange): void {
-    const label = stampNames(this.#options.controller.kind.group).ownerUid;
+    const label = stampNames(this.controller.labelPrefix).ownerUid;
     const before = change.previous?.metadata.labels?.[label];
     if (before === undefined) return;
     if (change.gone || change.object.metadata.labels?.[label] !== before) {
@@ -348,13 +367,18 @@ export class ControllerRunner {
       if (key === undefined) return;
       const timeoutMs = controller.spec.timeoutMs ?? PASS_TIMEOUT_MS;
       let ended: Promise<void> = Promise.resolve();
-      const how = await runPass((signal) => (ended = this.#pass(queue, key, signal, abort)), {
+      const work = (signal: AbortSignal, interrupt: () => void): Promise<void> => {
+        this.#watchdog.begin(key, interrupt);
+        return (ended = this.#pass(queue, key, signal, abort));
+      };
+      const how = await runPass(work, {
         timers: world.timers,
         timeoutMs,
         graceMs: PASS_GRACE_MS,
         abort,
         onTimeout: () => {
           metrics.timeouts.inc(labels);
+          this.#watchdog.timedOut(key, timeoutMs);
           this.#log.warn("pass exceeds its timeout", { object: key, timeoutMs });
         },
       });
@@ -386,6 +410,8 @@ export class ControllerRunner {
       const seconds = (world.clock.monotonicMs() - startedAtMs) / 1000;
       metrics.reconcileSeconds.observe(labels, seconds);
       metrics.activeWorkers.dec(labels);
+      this.#watchdog.end(key, signal);
+      this.#wakeWhenOverdue(queue, key);
       const own = this.#ownWrites.end(key);
       queue.done(key, own);
       if (this.#stuck.delete(key)) {
@@ -395,6 +421,13 @@ export class ControllerRunner {
         if (this.#queue !== queue) this.#queue?.done(key);
       }
     }
+  }
+
+  /** Queues a deleted object for its finalizer's timeout, which a long backoff would miss. */
+  #wakeWhenOverdue(queue: WorkQueue, key: string): void {
+    const live = this.#primary.store.get(parseKey(key));
+    const leftMs = (live && this.#driver.ending.timeLeftMs(live)) ?? 0;
+    if (leftMs > 0 && Number.isFinite(leftMs)) queue.addAfter(key, leftMs, "edit");
   }
 
   #traced(text: string, signal: AbortSignal): Promise<PassResult> {
@@ -484,6 +517,20 @@ function isEditUntold({ object, previous }: StoreChange): boolean {
   const { generation } = object.metadata;
   if (generation === undefined || previous?.metadata.generation !== generation) return false;
   return !isDeepStrictEqual(specOf(previous), specOf(object));
+}
+
+/**
+ * True for an edit that no generation counts. Users configure someone else's kind through labels
+ * and annotations, and kinds such as ConfigMap have no generation at all.
+ */
+function isUncountedEdit({ object, previous }: StoreChange): boolean {
+  if (previous === undefined) return false;
+  const editable = ({ metadata, status: _status, ...content }: Live<{ status?: unknown }>) => [
+    metadata.labels,
+    metadata.annotations,
+    metadata.generation ?? content,
+  ];
+  return !isDeepStrictEqual(editable(object), editable(previous));
 }
 
 function specOf(object: object | undefined): unknown {

@@ -1,17 +1,22 @@
-import type { Logger } from "#api/base/index.ts";
-import { conditions as types, REASONS, type Condition } from "#api/meta/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
+import {
+  conditions as types,
+  REASONS,
+  type Condition,
+  type ConditionDraft,
+} from "#api/meta/index.ts";
 
 import type { Applier } from "../apply/apply-set.ts";
 import { needsFinalizer, type Parent } from "../apply/stamp.ts";
 import type { Informers } from "../cache/informers.ts";
 import type { CacheReader } from "../cache/reader.ts";
 import type { Client } from "../client/client.ts";
-import { computeConditions } from "../conditions/conditions.ts";
+import { computeConditions, demanded } from "../conditions/conditions.ts";
 import type { StatusWriter } from "../conditions/status-writer.ts";
-import { withoutUnknown } from "../conditions/unknown-status.ts";
+import { explainForeignStatus, withoutUnknown } from "../conditions/unknown-status.ts";
 import { explainField } from "../fields/explain.ts";
 import { findUnsupported } from "../fields/unsupported.ts";
-import { keyText, type Kind, type Live, type ObjectKey } from "../kinds/kind.ts";
+import { keyOf, keyText, type Kind, type Live, type ObjectKey } from "../kinds/kind.ts";
 import type { World } from "../base/timers.ts";
 import type { OwnWrites } from "./own-writes.ts";
 import type { WriteLimits } from "./write-limits.ts";
@@ -36,6 +41,8 @@ export interface StepsOptions {
   readonly serves: (object: Live) => boolean;
   /** Called when a pass has reverted another client's change to a child. */
   readonly contested: (key: ObjectKey) => void;
+  /** The number of consecutive passes of the object that have failed. */
+  readonly failures: (key: ObjectKey) => number;
 }
 
 /** The result of a reconcile pass. */
@@ -55,6 +62,8 @@ export interface Pass {
   live: Live;
   observed: unknown;
   plan: unknown;
+  /** The message of the error that `act` threw in this pass; set by {@link Steps.callFailed}. */
+  callFailure?: string;
 }
 
 /** The finalizer that an object carries while the controller must clean up before its deletion. */
@@ -63,6 +72,8 @@ export type HeldFinalizer = Pick<
   "name" | "escapeAnnotation" | "timeoutMs"
 >;
 
+/** The conditions that sum up an object. */
+const SUMMARY: ReadonlySet<string> = new Set([types.READY, types.RECONCILING, types.STALLED]);
 const UNSUPPORTED_MAX = 8;
 /** The delay before the full status is retried when the CRD is too old for it. */
 const OLD_SCHEMA_RETRY_MS = 60_000;
@@ -101,6 +112,19 @@ export class Steps {
     await this.spec.act(calls, this.spec.port, signal);
   }
 
+  /** Records that `act` threw, and returns the reason and message for the status. */
+  callFailed(pass: Pass, cause: unknown): { readonly reason: string; readonly message: string } {
+    this.#options.teller.failedCall(pass.live, cause);
+    pass.callFailure = errorMessage(cause);
+    return { reason: REASONS.Unreachable, message: pass.callFailure };
+  }
+
+  /** True if the cached object has this controller's `Ready=True`. */
+  isReady(pass: Pass): boolean {
+    const live = pass.reader.get(this.kind, pass.key) ?? pass.live;
+    return this.#options.controller.writesStatus && readinessOf(conditionsOf(live)) === "True";
+  }
+
   /**
    * Records a write to the object itself and observes again, as the response may hold a new edit.
    */
@@ -123,12 +147,17 @@ export class Steps {
    * Writes the status. Returns the delay until a deferred write is retried, or 0 if none is due.
    */
   async writeStatus(pass: Pass, outcome: Outcome, signal: AbortSignal): Promise<number> {
+    const toldReason = pass.callFailure === undefined ? undefined : REASONS.Unreachable;
+    if (!this.#options.controller.writesStatus) {
+      this.#warn(pass.live, outcome, toldReason);
+      return 0;
+    }
     const now = this.now();
     const draft = this.spec.computeStatus(pass.observed, pass.plan, outcome, now);
     const previous = conditionsOf(pass.live);
     const generation = pass.live.metadata.generation ?? 0;
     const conditions = computeConditions({
-      drafts: draft.conditions,
+      drafts: this.#afterCalls(pass, draft.conditions),
       outcome,
       previous,
       generation,
@@ -152,17 +181,70 @@ export class Steps {
     };
     try {
       const written = await statusWriter.write(pass.live, status, options);
-      if (written === "written") teller.conditions(pass.live, previous, conditions);
-      teller.draft(pass.live, draft);
+      if (written === "written") teller.conditions(pass.live, previous, conditions, toldReason);
+      teller.draft(pass.live, draft.events);
       return written === "deferred" ? limits.statusWaitMs(key) : 0;
     } catch (cause) {
       const { group } = this.kind;
       const known = withoutUnknown({ status, cause, group, previous, now });
-      if (known === undefined) throw cause;
+      if (known === undefined) throw explainForeignStatus(cause, this.kind);
       const written = await statusWriter.write(pass.live, known, options);
       if (written === "written") teller.conditions(pass.live, previous, known.conditions);
       return OLD_SCHEMA_RETRY_MS;
     }
+  }
+
+  /**
+   * Writes the status of a pass that could not compute one. Only Ready, Reconciling and Stalled
+   * change. The rest keeps its `observedGeneration`, because it describes that older generation.
+   */
+  async writeFailure(
+    live: Live,
+    outcome: Extract<Outcome, { readonly kind: "failed" | "finalizing" }>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { controller, statusWriter, limits, teller } = this.#options;
+    const { reason, message } = outcome;
+    if (!controller.writesStatus) {
+      this.#warn(live, outcome, reason);
+      return;
+    }
+    const previous = conditionsOf(live);
+    const summary = computeConditions({
+      drafts: [{ type: types.READY, status: "False", reason, message }],
+      outcome,
+      previous,
+      generation: live.metadata.generation ?? 0,
+      now: this.now(),
+      escapeAnnotation: this.finalizer.escapeAnnotation,
+    });
+    const conditions = [...summary, ...previous.filter(({ type }) => !SUMMARY.has(type))];
+    const before = (live as { readonly status?: object }).status;
+    const status = { observedGeneration: 0, ...before, conditions };
+    const changesReady = readinessOf(previous) !== "False";
+    const written = await statusWriter.write(live, status, {
+      signal,
+      outcome: outcome.kind,
+      mayWrite: (paths) => limits.mayWriteStatus(keyText(keyOf(live)), paths, changesReady),
+    });
+    if (written === "written") teller.conditions(live, previous, conditions, reason);
+  }
+
+  /** Reports an outcome as an Event, for a controller that writes no status. */
+  #warn(live: Live, outcome: Outcome, toldReason: string | undefined): void {
+    const drafts = demanded({ outcome, escapeAnnotation: this.finalizer.escapeAnnotation });
+    this.#options.teller.trouble(live, drafts, outcome, toldReason);
+  }
+
+  /** The drafts, without `Ready=True` if a call of the pass has failed. */
+  #afterCalls(pass: Pass, drafts: readonly ConditionDraft[]): readonly ConditionDraft[] {
+    const message = pass.callFailure;
+    if (message === undefined || this.spec.staysReadyIfCallsFail === true) return drafts;
+    return drafts.map((draft) =>
+      draft.type === types.READY && draft.status === "True"
+        ? { type: types.READY, status: "False", reason: REASONS.Unreachable, message }
+        : draft,
+    );
   }
 
   /** Records Events about changed children, and backs off if another client keeps changing them. */
@@ -178,8 +260,12 @@ export class Steps {
   }
 
   /** The object as the parent of its children. */
-  parent(pass: Pass): { readonly kind: Kind; readonly object: Live } {
-    return { kind: this.kind, object: pass.live };
+  parent(pass: Pass): Parent {
+    return {
+      kind: this.kind,
+      object: pass.live,
+      labelPrefix: this.#options.controller.labelPrefix,
+    };
   }
 
   now(): Date {
@@ -221,11 +307,11 @@ function valueAt(object: unknown, path: string): unknown {
 }
 
 /** The controller's own finalizer, or the framework's for children that only we can delete. */
-export function finalizerOf({ kind, spec }: AnyController): HeldFinalizer {
+export function finalizerOf({ labelPrefix, spec }: AnyController): HeldFinalizer {
   return (
     spec.finalizer ?? {
-      name: `${kind.group}/children`,
-      escapeAnnotation: `${kind.group}/abandon`,
+      name: `${labelPrefix}/children`,
+      escapeAnnotation: `${labelPrefix}/abandon`,
       timeoutMs: CLEANUP_MS,
     }
   );
@@ -243,7 +329,8 @@ export function isHeld(
   return "length" in rendered && rendered.some((child) => needsFinalizer(child, parent));
 }
 
-function conditionsOf(live: Live): readonly Condition[] {
+/** The conditions in the status of an object. */
+export function conditionsOf(live: Live): readonly Condition[] {
   const status = (live as { readonly status?: { readonly conditions?: readonly Condition[] } })
     .status;
   return status?.conditions ?? [];
@@ -252,7 +339,7 @@ function conditionsOf(live: Live): readonly Condition[] {
 /** True if the status does not yet reflect the object's latest generation. */
 export function isEdited(live: Live): boolean {
   const status = (live as { readonly status?: { readonly observedGeneration?: number } }).status;
-  return status?.observedGeneration !== live.metadata.generation;
+  return status?.observedGeneration !== (live.metadata.generation ?? 0);
 }
 
 function readinessOf(conditions: readonly Condition[]): Condition["status"] | undefined {

@@ -1,10 +1,29 @@
 import { errorMessage } from "#api/base/index.ts";
-import { conditions as types, REASONS, type Condition } from "#api/meta/index.ts";
+import {
+  conditions as types,
+  REASONS,
+  type Condition,
+  type ConditionDraft,
+} from "#api/meta/index.ts";
 
 import { ApiError, NotLeaderError } from "../client/errors.ts";
 import type { Live } from "../kinds/kind.ts";
 import type { EventInput, EventRecorder } from "../lifecycle/events.ts";
-import type { ChangeSet, StatusDraft } from "./types.ts";
+import type { ChangeSet, EventDraft, Outcome } from "./types.ts";
+
+/** The known reasons for which an object is not ready although nothing is wrong. */
+const HARMLESS: ReadonlySet<string> = new Set([
+  REASONS.Asleep,
+  REASONS.Deleting,
+  REASONS.Disabled,
+  REASONS.Pending,
+  REASONS.Progressing,
+  REASONS.Suspended,
+  REASONS.WaitingForChildren,
+  REASONS.WaitingForData,
+  REASONS.WaitingForDependency,
+  REASONS.WaitingForPods,
+]);
 
 /**
  * Records the Events of a pass: changed conditions, reverted and pruned children, Events that the
@@ -39,12 +58,20 @@ export class Teller {
     }
   }
 
-  /** Records an Event when Ready or Stalled changes. Other changes appear only in the status. */
-  conditions(regarding: Live, previous: readonly Condition[], current: readonly Condition[]): void {
+  /**
+   * Records an Event when Ready or Stalled changes, unless the pass has already warned with that
+   * reason. Other changes appear only in the status.
+   */
+  conditions(
+    regarding: Live,
+    previous: readonly Condition[],
+    current: readonly Condition[],
+    toldReason?: string,
+  ): void {
     const before = new Map(previous.map((condition) => [condition.type, condition]));
     const stalled = current.find((condition) => condition.type === types.STALLED);
     const told = stalled ?? current.find((condition) => condition.type === types.READY);
-    if (told === undefined) return;
+    if (told === undefined || told.reason === toldReason) return;
     const old = before.get(told.type);
     if (old?.status === told.status && old.reason === told.reason) return;
     const well = told.type === types.READY && told.status === "True";
@@ -53,28 +80,48 @@ export class Teller {
     // warning, because a user asked for it.
     const lost =
       told.type === types.READY && old?.status === "True" && told.reason !== REASONS.Deleting;
-    const type = well || (working && !lost) ? "Normal" : "Warning";
     const { reason, message: note } = told;
+    // A reason that the controller's author chose says nothing about how serious it is.
+    const isProblem = Object.hasOwn(REASONS, reason) && !HARMLESS.has(reason);
+    const isHarmless = working || (stalled === undefined && !isProblem);
+    const type = well || (isHarmless && !lost) ? "Normal" : "Warning";
     this.#record(regarding, { type, reason, action: "Reconcile", note });
   }
 
-  /** Records the Events that the controller drafted with its status. */
-  draft(regarding: Live, draft: StatusDraft): void {
-    for (const { type, reason, action, message: note } of draft.events ?? []) {
+  /** Warns of a call that failed, whether or not it changes a condition. */
+  failedCall(regarding: Live, cause: unknown): void {
+    if (isPassing(cause)) return;
+    const note = errorMessage(cause);
+    this.#record(regarding, { type: "Warning", reason: REASONS.Unreachable, action: "Call", note });
+  }
+
+  /** For an object without a status, warns of the trouble that these conditions would show. */
+  trouble(
+    regarding: Live,
+    conditions: readonly ConditionDraft[],
+    outcome: Outcome,
+    toldReason?: string,
+  ): void {
+    const stalled = conditions.find(({ type }) => type === types.STALLED);
+    const hasFailed = outcome.kind === "failed" && !HARMLESS.has(outcome.reason);
+    const told = stalled ?? (hasFailed ? outcome : undefined);
+    if (told === undefined || told.reason === toldReason) return;
+    const { reason, message: note } = told;
+    this.#record(regarding, { type: "Warning", reason, action: "Reconcile", note });
+  }
+
+  /** Records the Events that the controller drafted. */
+  draft(regarding: Live, events: readonly EventDraft[] = []): void {
+    for (const { type, reason, action, message: note } of events) {
       this.#record(regarding, { type, reason, action: action ?? "Reconcile", note });
     }
   }
 
-  /**
-   * Records a failed pass as an Event, because no status can be computed without an observation.
-   */
-  failure(regarding: Live | undefined, cause: unknown, signal: AbortSignal): void {
-    const passing = cause instanceof ApiError && cause.status === 409;
-    if (passing || cause instanceof NotLeaderError || signal.aborted) return;
-    if (regarding === undefined) return;
+  /** Warns of a pass that threw or timed out. */
+  failure(regarding: Live, cause: unknown): void {
     this.#record(regarding, {
       type: "Warning",
-      reason: "ReconcileFailed",
+      reason: REASONS.ReconcileFailed,
       action: "Reconcile",
       note: errorMessage(cause),
     });
@@ -93,4 +140,9 @@ export class Teller {
   #record(regarding: Live, input: Omit<EventInput, "regarding">): void {
     this.#events.record({ regarding, ...input });
   }
+}
+
+/** True for errors that are part of normal operation: a newer object, or a change of leader. */
+export function isPassing(cause: unknown): boolean {
+  return (cause instanceof ApiError && cause.status === 409) || cause instanceof NotLeaderError;
 }

@@ -2,7 +2,7 @@
 // never sees an event, a client, a resourceVersion or a condition's time. The driver (`driver.ts`)
 // calls the functions in the order below, and the runner (`runner.ts`) schedules retries.
 //
-// observe -> plan -> render -> [applySet] -> act -> observe again if something was written
+// observe -> plan -> render -> [applySet] -> act -> observe again after a write or a call
 // -> computeStatus -> [status writer]
 //
 // The types are structural on purpose: pure files (`render.ts`, `plan.ts`, `status.ts`,
@@ -118,6 +118,12 @@ export interface PolicyChild {
    * later parent of the same name takes the child over.
    */
   readonly prune?: "Delete" | "Keep";
+  /**
+   * If true, the child is created if it is missing, and its content is never updated: for Jobs and
+   * generated passwords. It is still pruned when it is left out. To keep an existing child, `object`
+   * may be the one from the reader, which is not created again once it is gone.
+   */
+  readonly createOnly?: boolean;
   /** If true, an existing object of this name that has no known owner is taken over. */
   readonly adopt?: boolean;
   /**
@@ -137,7 +143,7 @@ export interface PolicyChild {
    */
   readonly cluster?: string;
   /**
-   * Hands the child over to another parent of the same API group, which takes it over when it
+   * Hands the child over to another parent with the same label prefix, which takes it over when it
    * renders it. Keep rendering the child until that has happened; afterwards it may be left out. A
    * child that does not exist is not created.
    */
@@ -330,7 +336,10 @@ export interface Finalizer<Observed, Call, Defaults> {
    * annotation.
    */
   readonly timeoutMs: number;
-  /** The annotation that a user sets to `"true"` to delete the object without the cleanup. */
+  /**
+   * The annotation that a user sets to `"true"` to delete the object without the cleanup. Like the
+   * timeout, it also works while the controller's functions throw or hang.
+   */
   readonly escapeAnnotation: string;
 }
 
@@ -353,6 +362,12 @@ export interface Controller<
   readonly kind: Kind<T>;
   /** Field manager of the children; status uses `<fieldManager>-status`. One per controller. */
   readonly fieldManager: string;
+  /**
+   * The prefix of the label and annotations that mark children, such as `teams.example.com`. It
+   * defaults to the kind's group, and is required for children without `computeStatus`. Controllers
+   * of the same kind need different ones. After a change, existing children need `adopt`.
+   */
+  readonly labelPrefix?: string;
   /**
    * Field managers that this one has replaced: older versions under another name, or tools that
    * wrote by update. Their fields are taken over, so that what is no longer desired can be removed.
@@ -385,10 +400,16 @@ export interface Controller<
   readonly timeoutMs?: number;
   /** If false, the controller runs on every replica, not only the leader, and must not write. */
   readonly leaderOnly?: boolean;
+  /**
+   * If true, `computeStatus` alone decides on `Ready` after `act` has thrown: for objects that keep
+   * serving while their upkeep fails. By default such an object is not ready.
+   */
+  readonly staysReadyIfCallsFail?: boolean;
 
   /**
    * Reads everything that the pass needs, and writes nothing. Returns undefined if there is nothing
-   * to do for this key. May be async. If it throws, the pass is retried with backoff.
+   * to do for this key. May be async. If it or a pure function throws, or the pass times out, the
+   * object gets `Ready=False` with the reason `ReconcileFailed`, and is retried with backoff.
    */
   observe(
     key: ObjectKey,
@@ -408,9 +429,21 @@ export interface Controller<
   calls?(plan: Plan): readonly Call[];
   /** Calls that cannot wait: they are made when a pass is refused, held or has failed. Pure. */
   urgentCalls?(observed: Observed, now: Date): readonly Call[];
-  /** Makes these calls in order. Each is idempotent; results come back through `observe` only. */
+  /**
+   * Makes these calls in order. Each is idempotent; results come back through `observe` only, which
+   * runs again afterwards. Calls that are still planned then are repeated with backoff, unless the
+   * object is ready.
+   */
   act?(calls: readonly Call[], port: Port, signal: AbortSignal): Promise<void>;
-  /** Computes the status from the observed state, never from what was only requested. Pure. */
+  /**
+   * The Events about what a pass did. It gets the observation and the plan from before the writes
+   * and calls; `outcome` says whether they succeeded. Not called during deletion. Pure.
+   */
+  events?(observed: Observed, plan: Plan, outcome: Outcome): readonly EventDraft[];
+  /**
+   * Computes the status from the observed state, never from what was only requested. After a write
+   * or a call it gets a new observation and a new plan, so use `events` to report actions. Pure.
+   */
   computeStatus(observed: Observed, plan: Plan, outcome: Outcome, now: Date): StatusDraft<Fields>;
   /**
    * Above 0 if the observed state usually ends within that time. The old status then stays until
@@ -423,36 +456,19 @@ export interface Controller<
   readonly finalizer?: Finalizer<Observed, Call, Defaults>;
 }
 
-/** Any controller, as the manager holds it. Made by {@link defineController}. */
+/** Any controller, as the manager holds it. Made by `defineController`. */
 export interface AnyController {
   readonly name: string;
   readonly kind: Kind;
   readonly fieldManager: string;
   readonly children: readonly ChildKind[];
   readonly permissions: readonly PermissionRule[];
+  /** See {@link Controller.labelPrefix}. */
+  readonly labelPrefix: string;
+  /** False if the controller was declared without `computeStatus`. */
+  readonly writesStatus: boolean;
   /** The controller with its type parameters erased. Only the driver uses it. */
   readonly spec: Controller<object, unknown, unknown, object, unknown, unknown, unknown>;
-}
-
-/** Hides a controller's type parameters, so that a manager can hold a list of controllers. */
-export function defineController<
-  T extends object,
-  Observed,
-  Plan,
-  Fields extends object,
-  Call,
-  Port,
-  Defaults,
->(controller: Controller<T, Observed, Plan, Fields, Call, Port, Defaults>): AnyController {
-  return {
-    name: controller.name,
-    kind: controller.kind,
-    fieldManager: controller.fieldManager,
-    children: controller.children,
-    permissions: controller.permissions,
-    // The driver hands each function only what another function of the same controller returned.
-    spec: controller as unknown as AnyController["spec"],
-  };
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { Clock, Logger } from "#api/base/index.ts";
+import { backoffMs, type Clock, type Logger } from "#api/base/index.ts";
 
 import type { Metrics } from "../base/metrics.ts";
 import { Budget, type BudgetPolicy } from "../queue/budget.ts";
@@ -20,6 +20,10 @@ const CALLS: BudgetPolicy = { burst: 30, refillMs: 2_000 };
  * The budget for passes that recreate children. It lasts about ten seconds, longer than watch lag.
  */
 const REMADE: BudgetPolicy = { burst: 15, refillMs: 60_000 };
+/** The pauses between passes whose calls succeed but leave more calls to make. */
+const FOLLOW_UP = { baseMs: 250, maxMs: 300_000 };
+/** This many such passes follow each other at once, as long as the calls differ. */
+const STEPS_AT_ONCE = 8;
 const DOUBT_EVERY_MS = 300_000;
 const SOON_MS = 1_000;
 const WARN_EVERY_MS = 300_000;
@@ -52,9 +56,11 @@ export class WriteLimits {
   readonly #passes: Budget;
   readonly #remade: Budget;
   #doubtedAtMs = Number.NEGATIVE_INFINITY;
-  readonly #warnedAtMs = new Map<string, number>();
+  readonly #warnings = new Map<string, { readonly atMs: number; readonly hasPaths: boolean }>();
   /** When each object's grace period began. {@link graceLeftMs} sets and resets it. */
   readonly #graceSinceMs = new Map<string, number>();
+  /** The follow-ups of each object since it was edited or last had nothing to call. */
+  readonly #followUps = new Map<string, { steps: number; pauses: number }>();
 
   constructor(options: WriteLimitsOptions) {
     this.#options = options;
@@ -128,6 +134,27 @@ export class WriteLimits {
     return false;
   }
 
+  /**
+   * The delay of the pass after one whose calls left work to do. `isProgress` means that the work
+   * differs. It cannot always count, because calls with a time or a nonce differ forever.
+   */
+  followUpMs(key: string, isProgress: boolean): number {
+    const count = this.#followUps.get(key) ?? { steps: 0, pauses: 0 };
+    this.#followUps.set(key, count);
+    if (isProgress && count.steps++ < STEPS_AT_ONCE) return 0;
+    return backoffMs(FOLLOW_UP, count.pauses++);
+  }
+
+  /** Resets the backoff of {@link followUpMs}. */
+  endFollowUps(key: string): void {
+    this.#followUps.delete(key);
+  }
+
+  /** Renews the budget for children, for an edit that no `observedGeneration` reveals. */
+  edited(key: string): void {
+    this.#children.forget(key);
+  }
+
   /** The delay of a requeue: `wishMs`, or longer if quick requeues have used up their budget. */
   requeueMs(key: string, wishMs: number): number {
     if (wishMs >= SOON_MS || this.#passes.take(key)) return wishMs;
@@ -139,7 +166,8 @@ export class WriteLimits {
   forget(key: string): void {
     for (const budget of this.#budgets) budget.forget(key);
     this.#graceSinceMs.delete(key);
-    this.#warnedAtMs.delete(key);
+    this.#warnings.delete(key);
+    this.#followUps.delete(key);
   }
 
   get #budgets(): readonly Budget[] {
@@ -150,10 +178,13 @@ export class WriteLimits {
     const { controller, clock, metrics, logger } = this.#options;
     metrics.restless.inc({ controller, what });
     const nowMs = clock.monotonicMs();
-    const warnedAtMs = this.#warnedAtMs.get(key);
-    if (warnedAtMs !== undefined && nowMs - warnedAtMs < WARN_EVERY_MS) return;
-    if (this.#warnedAtMs.size >= SWEEP_AT) this.#sweep(nowMs);
-    this.#warnedAtMs.set(key, nowMs);
+    const last = this.#warnings.get(key);
+    const hasPaths = paths.length > 0;
+    // A warning without paths must not suppress the one that shows what keeps changing.
+    const isRepeat = last !== undefined && (last.hasPaths || !hasPaths);
+    if (isRepeat && nowMs - last.atMs < WARN_EVERY_MS) return;
+    if (this.#warnings.size >= SWEEP_AT) this.#sweep(nowMs);
+    this.#warnings.set(key, { atMs: nowMs, hasPaths });
     logger.warn("object keeps changing", {
       object: key,
       what,
@@ -163,8 +194,8 @@ export class WriteLimits {
 
   #sweep(nowMs: number): void {
     for (const budget of this.#budgets) budget.sweep();
-    for (const [key, atMs] of this.#warnedAtMs) {
-      if (nowMs - atMs >= WARN_EVERY_MS) this.#warnedAtMs.delete(key);
+    for (const [key, { atMs }] of this.#warnings) {
+      if (nowMs - atMs >= WARN_EVERY_MS) this.#warnings.delete(key);
     }
   }
 }

@@ -1,4 +1,4 @@
-import { assert, errorMessage } from "#api/base/index.ts";
+import { assert, errorMessage, type Logger } from "#api/base/index.ts";
 import { collectDefaultMetrics, type Registry } from "prom-client";
 
 import type { InformerRequest } from "../cache/informers.ts";
@@ -6,6 +6,7 @@ import { CacheReader, ownerIndex, ownerIndexValues, viewOf } from "../cache/read
 import type { StoreChange } from "../cache/store.ts";
 import type { Client } from "../client/client.ts";
 import { exposeConditions } from "../conditions/condition-gauge.ts";
+import { assertIndependent } from "../controller/define.ts";
 import { ControllerRunner } from "../controller/runner.ts";
 import type { AnyController, Index, Reader } from "../controller/types.ts";
 import { KINDS } from "../kinds/builtin.ts";
@@ -30,6 +31,11 @@ export interface Runnable {
   readonly leaderOnly: boolean;
   /** Runs until `signal` aborts; a rejection before that ends the manager. */
   run(signal: AbortSignal): Promise<void>;
+  /**
+   * For a server that the API server calls: the reasons why it cannot serve; empty if it can. They
+   * decide `/readyz` in place of the caches, which may fill only once the pod gets such calls.
+   */
+  readonly readiness?: () => readonly string[];
 }
 
 /** Read access to the caches for code that is not a controller. */
@@ -107,6 +113,11 @@ export class Manager {
     return this.#metrics.registry;
   }
 
+  /** The operator's name, logger and clocks, for components that run beside the controllers. */
+  get context(): { readonly name: string; readonly logger: Logger; readonly world: World } {
+    return { name: this.#options.name, logger: this.#options.logger, world: this.#world };
+  }
+
   /** True while this process may write. */
   get isLeading(): boolean {
     return this.#fence?.isOpen ?? this.#startedAtMs !== undefined;
@@ -129,6 +140,7 @@ export class Manager {
       this.#runners.every((runner) => runner.name !== controller.name),
       `controller ${controller.name} is added twice`,
     );
+    for (const runner of this.#runners) assertIndependent(runner.controller, controller);
     beginCounting(this.#metrics, controller.name);
     const runner = new ControllerRunner({
       controller,
@@ -367,7 +379,7 @@ export class Manager {
     });
     exposeConditions(
       this.#metrics.registry,
-      this.#runners.map(({ kind }) => kind),
+      this.#runners.filter(({ controller }) => controller.writesStatus).map(({ kind }) => kind),
       () => this.clusters.home.informers.all,
     );
     const loop = new LoopWatch(this.#world);
@@ -388,6 +400,8 @@ export class Manager {
   }
 
   #problems(): readonly string[] {
+    const checks = this.#runnables.flatMap(({ readiness }) => readiness ?? []);
+    if (checks.length > 0) return checks.flatMap((check) => check());
     const waiting = this.clusters.home.informers.all.filter((informer) => !informer.synced);
     const overMs =
       this.#world.clock.monotonicMs() -

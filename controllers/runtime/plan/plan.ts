@@ -11,6 +11,7 @@ import { errorMessage, type Logger } from "#api/base/index.ts";
 import { apiVersionOf, REASONS, type Condition } from "#api/meta/index.ts";
 
 import { claimOf } from "../apply/claim.ts";
+import { ownershipChanges } from "../apply/create-only.ts";
 import type { DecideContext, Planned } from "../apply/decide.ts";
 import { decideChildren, inventoryOf, placeOf as childPlace } from "../apply/decide.ts";
 import { stampNames, type Parent } from "../apply/stamp.ts";
@@ -203,7 +204,7 @@ class PlanRun {
       outcome = { kind: "held", ...rendered.held };
       this.#waits.set(id, { ...about, ...summaryOf(rendered.held) });
     } else {
-      const parent: Parent = { kind, object: live };
+      const parent: Parent = { kind, object: live, labelPrefix: controller.labelPrefix };
       if (isHeld(spec, parent, { observed, rendered })) await this.#hold(controller, live);
       outcome = await this.#children(id, controller, parent, rendered);
       if (outcome.kind === "refused" && spec.explain !== undefined) {
@@ -213,7 +214,7 @@ class PlanRun {
     }
     const calls = outcome.kind === "applied" ? (spec.calls?.(plan) ?? []) : [];
     if (calls.length > 0) this.#calls.set(id, { ...about, calls });
-    await this.#predictStatus(controller, keyOf(live), outcome);
+    if (controller.writesStatus) await this.#predictStatus(controller, keyOf(live), outcome);
   }
 
   async #children(
@@ -222,7 +223,7 @@ class PlanRun {
     parent: Parent,
     rendered: readonly Child[],
   ): Promise<Outcome> {
-    const names = stampNames(parent.kind.group);
+    const names = stampNames(parent.labelPrefix);
     const context = this.#context(controller);
     const planned = decideChildren(context, parent, rendered, names);
     const about = { ...nameOf(parent.object), by: controller.name };
@@ -278,15 +279,16 @@ class PlanRun {
     const found = await this.#world.get(kind, one.key);
     if (step.kind === "create" && found !== undefined) {
       // The object exists but no cache shows it: it has another owner, or it lost our label.
-      const names = stampNames(parent.kind.group);
+      const names = stampNames(parent.labelPrefix);
       const claim = claimOf(found, parent, names, one.child.adopt);
       if (claim.kind === "foreign") {
         return { kind: "conflict", message: `${what} exists and belongs to ${claim.owner}` };
       }
     }
+    const marks = found && one.child.createOnly ? ownershipChanges(one.child, found, parent) : {};
     const after =
-      step.kind === "unchanged" && found !== undefined
-        ? found
+      found !== undefined && (step.kind === "unchanged" || one.child.createOnly)
+        ? { ...found, metadata: { ...found.metadata, ...marks } }
         : this.#isServed(kind)
           ? predictSpecReplacement(found, object, this.#options.now)
           : found === undefined
@@ -303,7 +305,7 @@ class PlanRun {
     context: DecideContext,
     planned: readonly Planned[],
   ): Promise<void> {
-    const names = stampNames(parent.kind.group);
+    const names = stampNames(parent.labelPrefix);
     const wanted = new Set(planned.map((one) => childPlace("", one.declared, one.key)));
     for (const { declared, live } of inventoryOf(context, parent, names)) {
       const key = keyOf(live);
@@ -328,10 +330,11 @@ class PlanRun {
 
   /** Predicts which children the garbage collector would delete along with a deleted object. */
   async #orphans(kind: Kind, gone: Live): Promise<void> {
-    const controller = this.#options.controllers.find((one) => kindId(one.kind) === kindId(kind));
-    if (controller === undefined) return;
-    const parent: Parent = { kind, object: gone };
-    await this.#prune(controller, parent, this.#context(controller), []);
+    for (const controller of this.#options.controllers) {
+      if (kindId(controller.kind) !== kindId(kind)) continue;
+      const parent: Parent = { kind, object: gone, labelPrefix: controller.labelPrefix };
+      await this.#prune(controller, parent, this.#context(controller), []);
+    }
   }
 
   /** Puts an object into the world and wakes the affected objects, unless nothing would change. */
@@ -355,8 +358,8 @@ class PlanRun {
       return;
     }
     // The object is unchanged, but its children may be outdated, so reconcile it once.
-    if (this.#passes.has(placeOf(kind, key))) return;
     for (const controller of this.#options.controllers) {
+      if (this.#passes.has(passId(controller, key))) continue;
       if (kindId(controller.kind) === kindId(kind)) this.#enqueue(controller, key);
     }
   }
@@ -405,7 +408,7 @@ class PlanRun {
     const { controllers } = this.#options;
     for (const controller of controllers) {
       if (kindId(controller.kind) === kindId(kind)) this.#enqueue(controller, keyOf(live));
-      const names = stampNames(controller.kind.group);
+      const names = stampNames(controller.labelPrefix);
       const owner = live.metadata.annotations?.[names.owner];
       if (owner?.startsWith(`${controller.kind.kind}/`) === true) {
         this.#enqueue(controller, parseKey(owner.slice(controller.kind.kind.length + 1)));
@@ -420,7 +423,7 @@ class PlanRun {
   }
 
   #enqueue(controller: AnyController, key: ObjectKey): void {
-    const id = placeOf(controller.kind, key);
+    const id = passId(controller, key);
     this.#queue.set(id, { controller, key: keyText(key) });
   }
 
@@ -451,11 +454,13 @@ class PlanRun {
   }
 
   #reader(controller: AnyController): CacheReader {
-    return new CacheReader(this.#world.view(controller), this.#signal, controller.kind.group);
+    return new CacheReader(this.#world.view(controller), this.#signal, controller.labelPrefix);
   }
 
   #isServed(kind: Kind): boolean {
-    return this.#options.controllers.some((one) => kindId(one.kind) === kindId(kind));
+    return this.#options.controllers.some(
+      (one) => one.writesStatus && kindId(one.kind) === kindId(kind),
+    );
   }
 
   #kindOf(object: KubeObject): Kind | undefined {
@@ -464,6 +469,10 @@ class PlanRun {
     );
     return [...known, ...Object.values<Kind>(KINDS)].find((kind) => isOfKind(object, kind));
   }
+}
+
+function passId(controller: AnyController, key: ObjectKey): string {
+  return `${controller.name} ${placeOf(controller.kind, key)}`;
 }
 
 function nameOf(object: KubeObject): PlannedObject {

@@ -48,11 +48,11 @@ export class PlanWorld {
 
   /** Reads everything that this controller declares. */
   async load(controller: AnyController): Promise<void> {
-    const { group } = controller.kind;
+    const { labelPrefix } = controller;
     const used: PlanInformer[] = [];
     for (const declared of declaredBy(controller)) used.push(await this.#informer(declared));
     for (const informer of used) {
-      informer.store.addIndex(ownerIndex(group), ownerIndexValues(group));
+      informer.store.addIndex(ownerIndex(labelPrefix), ownerIndexValues(labelPrefix));
       for (const index of controller.spec.indexes ?? []) {
         if (kindId(index.kind) !== kindId(informer.kind)) continue;
         // The cast is safe because the index and the informer have the same kind.
@@ -168,7 +168,7 @@ export function declaredBy(controller: AnyController): readonly Declared[] {
     { kind, labelSelector: "", metadataOnly: false },
     ...children.map((child) => ({
       kind: child.kind,
-      labelSelector: stampNames(kind.group).ownerUid,
+      labelSelector: stampNames(controller.labelPrefix).ownerUid,
       metadataOnly: child.metadataOnly ?? false,
     })),
     ...(spec.watches ?? []).map(({ kind: watched, labelSelector = "", metadataOnly, wakes }) => ({

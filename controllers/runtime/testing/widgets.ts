@@ -7,7 +7,7 @@ import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 
 import type { AnyController, Child, Controller, Outcome, Rendered } from "../controller/types.ts";
-import { defineController } from "../controller/types.ts";
+import { defineController } from "../controller/define.ts";
 import { KINDS } from "../kinds/builtin.ts";
 import type { Kind, KubeObject, Live, ObjectKey } from "../kinds/kind.ts";
 import { defineKind } from "../kinds/kind.ts";

@@ -15,7 +15,7 @@ function leftBehind(
   controller: AnyController,
   { object }: Stored,
 ): readonly string[] {
-  const names = stampNames(controller.kind.group);
+  const names = stampNames(controller.labelPrefix);
   const { uid } = object.metadata;
   return controller.children.flatMap((child) =>
     world.server.storage.list(child.kind).flatMap((left) => {

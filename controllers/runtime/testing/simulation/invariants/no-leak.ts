@@ -38,8 +38,8 @@ export const noLeak: Invariant<SimWorld> = {
     return () => {
       const isOrphaned = ({ uid: own, ownerReferences = [] }: StoredMeta): boolean =>
         orphans.has(own) && ownerReferences.length === 0;
-      const groups = new Set(world.controllers.map(({ kind }) => kind.group));
-      const stamps = [...groups].map(stampNames);
+      const prefixes = new Set(world.controllers.map(({ labelPrefix }) => labelPrefix));
+      const stamps = [...prefixes].map(stampNames);
       for (const { kind, stored } of world.server.storage.all()) {
         const { name, labels, annotations } = stored.object.metadata;
         for (const { ownerUid, prune } of stamps) {

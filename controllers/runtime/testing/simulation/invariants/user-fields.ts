@@ -25,7 +25,7 @@ export const userFieldsUntouched: Invariant<SimWorld> = {
       if (!ours.has(kindId(kind))) return;
       const { annotations = {}, name } = previous.object.metadata;
       const rendered = world.controllers.some(
-        (one) => annotations[stampNames(one.kind.group).owner] !== undefined,
+        (one) => annotations[stampNames(one.labelPrefix).owner] !== undefined,
       );
       if (rendered || sameJson(usersPart(previous.object), usersPart(stored.object))) return;
       violated(`${kind.kind} ${name} was changed by an operator`);
