@@ -4,8 +4,17 @@ import { errorReasons, PlatformError, type Clock, type Logger } from "#api/base/
 import { ANNOTATIONS, CERTIFICATE_ANNOTATIONS, LABELS } from "#api/meta/index.ts";
 import { encodePeers, PEERS_FILE, type Peer } from "#api/workload/oaas/programs/peers.ts";
 
-import type { AuthorityPolicy, AuthorityState, PeerTrust } from "./authority.ts";
-import { decodeAuthority, decodeLeaf, encodeAuthority, type LeafFiles } from "./secret-data.ts";
+import type {
+  AuthorityPolicy,
+  AuthorityState,
+  PeerTrust,
+} from "#controllers/runtime/certificates/authority.ts";
+import {
+  decodeAuthority,
+  decodeLeaf,
+  encodeAuthority,
+  type LeafFiles,
+} from "#controllers/runtime/certificates/secret-data.ts";
 import {
   applyAuthorityStep,
   authorityIdsOf,
@@ -17,7 +26,7 @@ import {
   promotionDeadlineMs,
   renewAtMs,
   trustBundle,
-} from "./authority.ts";
+} from "#controllers/runtime/certificates/authority.ts";
 
 /** A request for a leaf certificate in a Secret. */
 export interface LeafRequest {

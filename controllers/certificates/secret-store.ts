@@ -3,24 +3,10 @@
 import type { Secret } from "kubernetes-types/core/v1.js";
 
 import { FIELD_MANAGERS } from "#api/meta/index.ts";
+import { decodeValues, encodeValues } from "#controllers/runtime/certificates/secret-data.ts";
 import { ApiError, KINDS, type Client, type Live } from "#controllers/runtime/index.ts";
 
 import { SecretChangedError, type SecretStore, type SecretView } from "./keeper.ts";
-
-function encode(data: Readonly<Record<string, string>>): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(data).map(([key, value]) => [key, Buffer.from(value).toString("base64")]),
-  );
-}
-
-function decode(data: Readonly<Record<string, string>> | undefined): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(data ?? {}).map(([key, value]) => [
-      key,
-      Buffer.from(value, "base64").toString(),
-    ]),
-  );
-}
 
 /** A live Secret as the keeper sees it. */
 export function secretView(secret: Live<Secret>): SecretView {
@@ -29,7 +15,7 @@ export function secretView(secret: Live<Secret>): SecretView {
     name: secret.metadata.name,
     labels: secret.metadata.labels ?? {},
     annotations: secret.metadata.annotations ?? {},
-    data: decode(secret.data),
+    data: decodeValues(secret.data),
     resourceVersion: secret.metadata.resourceVersion,
   };
 }
@@ -63,7 +49,7 @@ export class KubeSecretStore implements SecretStore {
         ...(resourceVersion === undefined ? {} : { resourceVersion }),
         ...(owner === undefined ? {} : { ownerReferences: [{ ...owner, controller: true }] }),
       },
-      data: encode(secret.data),
+      data: encodeValues(secret.data),
     };
     const fieldManager = FIELD_MANAGERS.certificates;
     try {

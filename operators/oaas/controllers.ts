@@ -4,7 +4,7 @@ import type { Secret } from "kubernetes-types/core/v1.js";
 import { assert, VERSION } from "#api/base/index.ts";
 import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import { exposeExpiry } from "#controllers/certificates/expiry.ts";
-import { defaultAuthorityPolicy } from "#controllers/certificates/authority.ts";
+import { defaultAuthorityPolicy } from "#controllers/runtime/certificates/authority.ts";
 import { SYSTEM_CERTIFICATE } from "#controllers/certificates/keeper.ts";
 import { KubeSecretStore } from "#controllers/certificates/secret-store.ts";
 import { KubeBundlePort, type BundlePort } from "#controllers/class-runtime/bundle-port.ts";

@@ -1,7 +1,7 @@
 // Mutual TLS with targets and S3 gateways, which are known by URI name and not by host name.
 import type { HttpOptions } from "#api/node/index.ts";
-import { uriNames } from "#controllers/certificates/peer-names.ts";
-import type { LeafFiles } from "#controllers/certificates/secret-data.ts";
+import { uriNames } from "#controllers/runtime/certificates/peer-names.ts";
+import type { LeafFiles } from "#controllers/runtime/certificates/secret-data.ts";
 
 /** The options of a request that shows `leaf`, and accepts only a server with this identity. */
 export function mutualTlsOf(leaf: LeafFiles, identity: string): HttpOptions {

@@ -12,7 +12,7 @@ import type {
   S3StoreReport,
 } from "#api/workload/s3/s3-admin.ts";
 import { s3AdminPaths } from "#api/workload/s3/s3-admin.ts";
-import type { LeafFiles } from "#controllers/certificates/secret-data.ts";
+import type { LeafFiles } from "#controllers/runtime/certificates/secret-data.ts";
 import type { AdminCall } from "#controllers/s3/plan/model.ts";
 import type { AdminPort } from "#controllers/s3/port.ts";
 

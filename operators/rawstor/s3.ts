@@ -1,7 +1,7 @@
 // The controllers of S3Store, S3Bucket and S3Key and their ports, which run with --s3.
 import { assert } from "#api/base/index.ts";
 import { s3GatewayIdentity, s3Ports } from "#api/workload/s3/s3.ts";
-import type { LeafFiles } from "#controllers/certificates/secret-data.ts";
+import type { LeafFiles } from "#controllers/runtime/certificates/secret-data.ts";
 import type { AnyController, OperatorParts } from "#controllers/runtime/index.ts";
 import { readOwnImage, requireImageBeside } from "#controllers/runtime/index.ts";
 import { storeHost } from "#controllers/s3/plan/model.ts";

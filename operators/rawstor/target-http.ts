@@ -6,7 +6,7 @@
 import { errorMessage, PlatformError } from "#api/base/index.ts";
 import { requestText, type HttpOptions, type TextResponse } from "#api/node/index.ts";
 import { ostHealthPaths, ostTls, type OstStatus } from "#api/workload/rawstor/ost.ts";
-import type { LeafFiles } from "#controllers/certificates/secret-data.ts";
+import type { LeafFiles } from "#controllers/runtime/certificates/secret-data.ts";
 import type { CloseDisk, OpenDisk, OstSeen } from "#controllers/ost-target/plan/plan.ts";
 
 import { mutualTlsOf } from "./mutual-tls.ts";

@@ -8,10 +8,12 @@ import type { ApiRequest, ApiResponse, Transport, WatchResponse } from "../clien
 import { KINDS } from "../kinds/builtin.ts";
 import type { Kind, KubeObject, Live, ObjectKey } from "../kinds/kind.ts";
 import { keyOf, kindId } from "../kinds/kind.ts";
+import type { Webhook } from "../webhooks/define.ts";
 import type { FakeClock } from "./fake-clock.ts";
 import { FakeCollector } from "./fake-collector.ts";
 import { FakeStorage, type Backup, type Stored } from "./fake-storage.ts";
 import { FakeWatch } from "./fake-watch.ts";
+import { FakeWebhooks } from "./fake-webhooks.ts";
 import { FakeWrites, isCustom, type Write, type Written } from "./fake-writes.ts";
 import { managedFieldsOf } from "./field-ownership.ts";
 import { frozen } from "./json.ts";
@@ -42,6 +44,8 @@ export interface FakeApiServerOptions {
   readonly clock: FakeClock;
   /** Custom kinds to serve besides Kubernetes' own. */
   readonly kinds?: readonly KindId[];
+  /** Webhooks whose functions the API server runs. It serves every version of a conversion. */
+  readonly webhooks?: readonly Webhook[] | undefined;
   /** Whether the server supports streaming lists. The default is true. */
   readonly streamingLists?: boolean;
   /** Field of spec behind the scale subresource, by {@link kindId}; `replicas` if not given. */
@@ -79,7 +83,8 @@ const TOKEN = /^snapshot-(\d+)-(\d+)$/;
  */
 export class FakeApiServer implements Transport {
   readonly host = "fake";
-  readonly storage = new FakeStorage();
+  readonly storage: FakeStorage;
+  readonly webhooks: FakeWebhooks;
   /** Every request, oldest first; tests may clear it. */
   readonly log: LoggedRequest[] = [];
   /** Called before every request to choose a fault; undefined lets the request through. */
@@ -109,13 +114,17 @@ export class FakeApiServer implements Transport {
 
   constructor(options: FakeApiServerOptions) {
     this.#clock = options.clock;
+    this.webhooks = new FakeWebhooks(options.kinds, options.webhooks);
+    const { versions } = this.webhooks;
+    this.storage = new FakeStorage(versions);
     this.#streamingLists = options.streamingLists ?? true;
-    for (const kind of [...Object.values<KindId>(KINDS), ...(options.kinds ?? [])]) {
+    for (const kind of [...Object.values<KindId>(KINDS), ...(options.kinds ?? []), ...versions.kinds]) {
       this.#kinds.set(kindId(kind), kind);
     }
     this.#scaleFields = options.scaleFields ?? {};
     this.#collectorDelayMs = options.collectorDelayMs;
-    this.#writes = new FakeWrites(this.storage, options.clock, () => this.#collectGarbage());
+    const collect = (): void => this.#collectGarbage();
+    this.#writes = new FakeWrites(this.storage, options.clock, collect, this.webhooks);
     this.#collector = new FakeCollector(this.storage, this.#writes);
   }
 
@@ -165,7 +174,7 @@ export class FakeApiServer implements Transport {
       namespace: key.namespace,
       matches: this.#matcher(request),
       query: request.query ?? {},
-      render: (stored) => this.#render(stored, request.accept),
+      render: (stored) => this.#render(this.webhooks.versions.storedAs(kind, stored), request.accept),
       lag: () => this.lag(),
       listLag: () => this.listLag(),
       ended: () => this.#watches.delete(watch),

@@ -1,6 +1,7 @@
 import type { KindId } from "#api/meta/index.ts";
 
 import { kindId, keyText, type ObjectKey } from "../kinds/kind.ts";
+import { FakeVersions } from "./fake-versions.ts";
 import type { ManagerFields } from "./field-ownership.ts";
 import { frozen, type Json } from "./json.ts";
 
@@ -94,6 +95,12 @@ export class FakeStorage {
   #compacted = FIRST_VERSION;
   #actor = "client";
   #restores = 0;
+  readonly #versions: FakeVersions;
+
+  /** Objects are read and written in the caller's version. The history has the stored version. */
+  constructor(versions = new FakeVersions()) {
+    this.#versions = versions;
+  }
 
   /** The version of the last change. */
   get version(): number {
@@ -127,14 +134,16 @@ export class FakeStorage {
   }
 
   get(kind: KindId, key: ObjectKey): Stored | undefined {
-    return this.#of(kind).byKey.get(keyText(key));
+    const stored = this.#of(kind).byKey.get(keyText(key));
+    return stored && this.#versions.storedAs(kind, stored);
   }
 
   /** The objects of a kind, sorted by namespace and name. */
   list(kind: KindId): readonly Stored[] {
     const objects = this.#of(kind);
     objects.sorted ??= [...objects.byKey.keys()].sort();
-    return objects.sorted.flatMap((key) => objects.byKey.get(key) ?? []);
+    const found = objects.sorted.flatMap((key) => objects.byKey.get(key) ?? []);
+    return found.map((stored) => this.#versions.storedAs(kind, stored));
   }
 
   /** True if an object with this uid is stored. */
@@ -180,7 +189,7 @@ export class FakeStorage {
     this.#byUid.set(uid, { objects, key });
     this.#index(previous, entry.stored);
     this.#tell(entry);
-    return entry.stored;
+    return this.#versions.storedAs(kind, entry.stored);
   }
 
   /** Removes an object and tells the watches. */
@@ -284,7 +293,7 @@ export class FakeStorage {
     this.#version++;
     const version = String(this.#version);
     const metadata = { ...stored.object.metadata, resourceVersion: version };
-    const object = frozen({ ...stored.object, metadata });
+    const object = this.#versions.objectAs(objects.kind, frozen({ ...stored.object, metadata }));
     const entry: HistoryEntry = {
       version: this.#version,
       kind: objects.kind,
@@ -314,7 +323,8 @@ export class FakeStorage {
     for (const listener of this.#listeners) listener(entry);
   }
 
-  #of(kind: KindId): KindObjects {
+  #of(served: KindId): KindObjects {
+    const kind = this.#versions.storedKind(served);
     const id = kindId(kind);
     let objects = this.#kinds.get(id);
     if (objects === undefined) {

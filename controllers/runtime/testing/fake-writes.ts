@@ -5,6 +5,7 @@ import type { ObjectKey } from "../kinds/kind.ts";
 import type { Stored, StoredMeta } from "./fake-storage.ts";
 import type { FakeStorage } from "./fake-storage.ts";
 import { FOREGROUND, keyOfStored, ORPHAN } from "./fake-storage.ts";
+import type { FakeWebhooks } from "./fake-webhooks.ts";
 import { applyFields, parseFields, updateFields, type ManagerFields } from "./field-ownership.ts";
 import { sameFields } from "./field-set.ts";
 import { frozen, jsonPatch, mergePatch, sameJson, type Json } from "./json.ts";
@@ -55,9 +56,11 @@ export class FakeWrites {
   readonly #clock: Clock;
   /** Called after a write that may leave something for the garbage collector. */
   readonly #garbage: () => void;
+  readonly #webhooks: FakeWebhooks;
   #uids = 0;
 
-  constructor(storage: FakeStorage, clock: Clock, garbage: () => void) {
+  constructor(storage: FakeStorage, clock: Clock, garbage: () => void, webhooks: FakeWebhooks) {
+    this.#webhooks = webhooks;
     this.#storage = storage;
     this.#clock = clock;
     this.#garbage = garbage;
@@ -304,8 +307,10 @@ export class FakeWrites {
   }
 
   /** Stores a write: skips a no-op, raises the generation, and removes a fully finalized object. */
-  #store(write: Write, next: Stored, live?: Stored): Stored {
-    if (live === undefined || this.#storage.get(write.kind, keyOfStored(live)) === undefined) {
+  #store(write: Write, given: Stored, live?: Stored): Stored {
+    const old = live && this.#storage.get(write.kind, keyOfStored(live));
+    const next = this.#webhooks.review(write, given, old);
+    if (live === undefined || old === undefined) {
       return write.dryRun ? next : this.#put(write.kind, next);
     }
     if (sameState(live, next)) return live;

@@ -7,6 +7,7 @@ export { seededRng } from "#api/base/testing/seeded-rng.ts";
 export { FakeClock, fakeWorld, settle } from "./fake-clock.ts";
 export { FakeRemotes } from "./fake-remotes.ts";
 export { memoryLogger } from "./memory-logger.ts";
+export { startWebhooks } from "./start-webhooks.ts";
 export { Dice } from "./simulation/dice.ts";
 export { SimProcess } from "./simulation/process.ts";
 export { sieve } from "./simulation/sieve.ts";

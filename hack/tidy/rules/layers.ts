@@ -74,7 +74,7 @@ const FOLDER_ORDERS: readonly FolderOrder[] = [
     unit: "controllers/runtime",
     folders: [
       ...["base", "kinds", "queue", "fields", "client", "cache", "finalizers", "apply"],
-      ...["conditions", "controller", "lifecycle", "remote", "plan"],
+      ...["conditions", "controller", "lifecycle", "remote", "plan", "certificates", "webhooks"],
     ],
     // All folders use the types with which a controller is declared.
     sharesTypes: true,

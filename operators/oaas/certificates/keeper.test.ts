@@ -2,7 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import type { Clock, Logger } from "#api/base/index.ts";
 import { encodePeers, PEERS_FILE, type Peer } from "#api/workload/oaas/programs/peers.ts";
-import { defaultAuthorityPolicy as policy } from "#controllers/certificates/authority.ts";
+import { defaultAuthorityPolicy as policy } from "#controllers/runtime/certificates/authority.ts";
 import type { SecretStore, SecretView } from "#controllers/certificates/keeper.ts";
 import { recheckDelayMs, SecretChangedError } from "#controllers/certificates/keeper.ts";
 import { CERTIFICATE_ANNOTATIONS } from "#controllers/odgm-collection/port.ts";

@@ -7,9 +7,9 @@ import {
   authorityIdsOf,
   createAuthority,
   defaultAuthorityPolicy as policy,
-} from "#controllers/certificates/authority.ts";
+} from "#controllers/runtime/certificates/authority.ts";
 import { CertificateKeeper } from "#controllers/certificates/keeper.ts";
-import { encodeAuthority } from "#controllers/certificates/secret-data.ts";
+import { encodeAuthority } from "#controllers/runtime/certificates/secret-data.ts";
 import { ENVIRONMENTS } from "#controllers/environment/observe.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
 import { KINDS } from "#controllers/runtime/index.ts";

@@ -5,7 +5,7 @@ import type { PeerCertificate } from "node:tls";
 import { experimental, type ChannelCredentials, type ServerCredentials } from "@grpc/grpc-js";
 
 import { wayToMember, type MemberWay, type Peer } from "#api/workload/oaas/programs/peers.ts";
-import { uriNames } from "#controllers/certificates/peer-names.ts";
+import { uriNames } from "#controllers/runtime/certificates/peer-names.ts";
 
 /** CA bundle, certificate and key, all PEM. */
 export interface TlsFiles {

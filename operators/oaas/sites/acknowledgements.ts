@@ -1,6 +1,6 @@
 // Which clusters trust a new CA. Every cluster lists the CAs of its peers in oaas-site, in earlier
 // releases too. The hub collects those lists and passes the result on in its offer. Pure.
-import { authorityIdsOf } from "#controllers/certificates/authority.ts";
+import { authorityIdsOf } from "#controllers/runtime/certificates/authority.ts";
 
 import type { Acknowledgement, KnownCluster, SiteReport } from "./documents.ts";
 

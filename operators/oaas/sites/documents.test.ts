@@ -6,7 +6,7 @@ import {
   createAuthority,
   defaultAuthorityPolicy,
   trustBundle,
-} from "#controllers/certificates/authority.ts";
+} from "#controllers/runtime/certificates/authority.ts";
 import { parseAuthorities } from "#workloads/platform/tls/index.ts";
 
 import { encodeDocument, parsePeersOffer, parseSiteReport, type SiteReport } from "./documents.ts";

@@ -7,13 +7,13 @@ import { create } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { ClsRoutingTableSchema, type ClsRoutingTable } from "#api/gen/oprc-route_pb.ts";
-import type { AuthorityPolicy, KeyPair } from "#controllers/certificates/authority.ts";
+import type { AuthorityPolicy, KeyPair } from "#controllers/runtime/certificates/authority.ts";
 import {
   createAuthority,
   defaultAuthorityPolicy,
   issueLeaf,
   trustBundle,
-} from "#controllers/certificates/authority.ts";
+} from "#controllers/runtime/certificates/authority.ts";
 import { OwnCertificate } from "#operators/oaas/grpc/identity.ts";
 import { RoutingServer, type RouteSource } from "#operators/oaas/grpc/routing-server.ts";
 import { waitUntil } from "#test/support/wait.ts";

@@ -13,7 +13,7 @@ import {
   createAuthority,
   defaultAuthorityPolicy,
   issueLeaf,
-} from "#controllers/certificates/authority.ts";
+} from "#controllers/runtime/certificates/authority.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
 import type { GrpcServer, TlsFolder } from "#workloads/platform/index.ts";

@@ -7,12 +7,12 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { mdsClientIdentity, mdsIdentity, mdsTls } from "#api/workload/rawstor/mds.ts";
-import type { KeyPair } from "#controllers/certificates/authority.ts";
+import type { KeyPair } from "#controllers/runtime/certificates/authority.ts";
 import {
   createAuthority,
   defaultAuthorityPolicy as policy,
   issueLeaf,
-} from "#controllers/certificates/authority.ts";
+} from "#controllers/runtime/certificates/authority.ts";
 import type { MapStore } from "#workloads/mds/maps.ts";
 import { addMds } from "#workloads/mds/services.ts";
 import { startGrpcServer, type GrpcServer } from "#workloads/platform/grpc/index.ts";

@@ -6,12 +6,12 @@ import { join } from "node:path";
 import { collectionIdentity, gatewayIdentity } from "#api/workload/oaas/programs/odgm-names.ts";
 import { encodePeers, PEERS_FILE, type Peer } from "#api/workload/oaas/programs/peers.ts";
 import { encodeRelayTargets } from "#api/workload/oaas/programs/relay.ts";
-import type { KeyPair } from "#controllers/certificates/authority.ts";
+import type { KeyPair } from "#controllers/runtime/certificates/authority.ts";
 import {
   createAuthority,
   defaultAuthorityPolicy,
   issueLeaf,
-} from "#controllers/certificates/authority.ts";
+} from "#controllers/runtime/certificates/authority.ts";
 import { operatorIdentity } from "#controllers/odgm-collection/plan/san.ts";
 import { openTlsFolder, silentLogger, type TlsFolder } from "#workloads/platform/index.ts";
 

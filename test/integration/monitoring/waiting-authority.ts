@@ -1,6 +1,9 @@
 import { LABELS } from "#api/meta/index.ts";
 import { HUB_KEY, SITE_CONFIG_MAPS } from "#api/oaas/v1alpha1/environment.funcs.ts";
-import { createAuthority, defaultAuthorityPolicy } from "#controllers/certificates/authority.ts";
+import {
+  createAuthority,
+  defaultAuthorityPolicy,
+} from "#controllers/runtime/certificates/authority.ts";
 import { SYSTEM_CERTIFICATE } from "#controllers/certificates/keeper.ts";
 import { DOCUMENT_KEY, encodeDocument } from "#operators/oaas/sites/documents.ts";
 

@@ -15,12 +15,12 @@ import {
   RoutingService,
 } from "#api/gen/oprc-route_pb.ts";
 import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
-import type { KeyPair } from "#controllers/certificates/authority.ts";
+import type { KeyPair } from "#controllers/runtime/certificates/authority.ts";
 import {
   createAuthority,
   defaultAuthorityPolicy,
   issueLeaf,
-} from "#controllers/certificates/authority.ts";
+} from "#controllers/runtime/certificates/authority.ts";
 import { methodDefinition, serviceDefinition } from "#operators/oaas/grpc/definition.ts";
 import {
   clientCredentials,

@@ -4,7 +4,10 @@ import { afterEach, describe, expect, it } from "@jest/globals";
 import { Registry } from "prom-client";
 
 import { GIVE_UP_ANNOTATION, type Environment } from "#api/oaas/v1alpha1/index.ts";
-import { authorityIdsOf, defaultAuthorityPolicy } from "#controllers/certificates/authority.ts";
+import {
+  authorityIdsOf,
+  defaultAuthorityPolicy,
+} from "#controllers/runtime/certificates/authority.ts";
 import { CertificateKeeper, type SecretView } from "#controllers/certificates/keeper.ts";
 import { rotationConditions } from "#controllers/environment/status/rotation.ts";
 import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";

@@ -3,6 +3,7 @@
 // empty memory.
 import { errorMessage } from "#api/base/index.ts";
 
+import { WebhookRefusal } from "../fake-webhooks.ts";
 import { behindOf } from "./behind.ts";
 import { STANDARD_INVARIANTS } from "./invariants/index.ts";
 import { isOwnWrite } from "./process.ts";
@@ -58,7 +59,8 @@ class Run<W> {
   constructor(simulation: Simulation<W>) {
     this.#simulation = simulation;
     const { seed, kinds, sabotage = {}, lease = {}, setup, invariants = [] } = simulation;
-    const sim = new SimWorld({ seed, kinds, sabotage, lease });
+    const sim = new SimWorld({ seed, kinds, sabotage, lease, webhooks: simulation.webhooks });
+    sim.server.webhooks.onBug = (what) => this.#violated("webhooks", what);
     this.#sim = sim;
     this.#trace = new Trace(() => sim.clock.monotonicMs(), simulation.traceAll);
     // Without a `setup`, the simulator's own world is used.
@@ -179,8 +181,13 @@ class Run<W> {
   #deed(): string {
     const { dice } = this.#sim;
     const action = dice.weighted(this.#simulation.actions);
-    const said = action.run(this.#world, dice);
-    return said === undefined ? action.name : `${action.name}: ${said}`;
+    try {
+      const said = action.run(this.#world, dice);
+      return said === undefined ? action.name : `${action.name}: ${said}`;
+    } catch (cause: unknown) {
+      if (cause instanceof WebhookRefusal) return `${action.name}: ${cause.message}`;
+      throw cause;
+    }
   }
 
   /** Injects a fault into the network or into a process. */

@@ -3,6 +3,7 @@
 import type { KindId } from "#api/meta/index.ts";
 
 import type { AnyController } from "../../controller/types.ts";
+import type { Webhook } from "../../webhooks/define.ts";
 import type { Dice } from "./dice.ts";
 import type { Host, LeaseTimes, Sabotage } from "./host.ts";
 import type { SimWorld } from "./world.ts";
@@ -48,6 +49,11 @@ export interface Simulation<W> {
   readonly controllers: (host: Host<W>) => readonly AnyController[];
   /** Custom kinds that the API server serves: one's own and those of children. */
   readonly kinds: readonly KindId[];
+  /**
+   * Webhooks whose functions the API server runs. A refusal ends a user's action. An exception or a
+   * lossy conversion violates `webhooks`.
+   */
+  readonly webhooks?: readonly Webhook[];
   /** The actions of users, which are drawn at random in the safety phase. */
   readonly actions: readonly Action<W>[];
   /** Invariants in addition to those that hold for every operator. */

@@ -4,6 +4,7 @@ import { createMetrics, type Metrics } from "../../base/metrics.ts";
 import type { ApiRequest, Transport } from "../../client/transport.ts";
 import type { AnyController } from "../../controller/types.ts";
 import { Manager } from "../../lifecycle/operator-process.ts";
+import type { Webhook } from "../../webhooks/define.ts";
 import { FakeApiServer } from "../fake-api-server.ts";
 import type { Backup } from "../fake-storage.ts";
 import { FakeClock } from "../fake-clock.ts";
@@ -38,6 +39,7 @@ const LEASE = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000 } as const;
 export interface SimWorldOptions {
   readonly seed: number;
   readonly kinds: readonly KindId[];
+  readonly webhooks?: readonly Webhook[] | undefined;
   readonly sabotage?: Sabotage;
   /** Times of the leader election; the runtime's own if not given. */
   readonly lease?: LeaseTimes;
@@ -81,6 +83,7 @@ export class SimWorld {
     this.server = new FakeApiServer({
       clock: this.clock,
       kinds,
+      webhooks: options.webhooks,
       streamingLists: this.dice.chance(STREAMING_SHARE),
       collectorDelayMs: () => this.faults.collectorMs(),
     });

@@ -5,7 +5,7 @@ import { webcrypto } from "node:crypto";
 
 import * as x509 from "@peculiar/x509";
 
-import type { KeyPair } from "#controllers/certificates/authority.ts";
+import type { KeyPair } from "#controllers/runtime/certificates/authority.ts";
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 

@@ -1,8 +1,8 @@
 // The step with the hub's token and the clusters' CAs.
 import { expect } from "@jest/globals";
 
-import type { AuthorityState } from "#controllers/certificates/authority.ts";
-import { decodeAuthority } from "#controllers/certificates/secret-data.ts";
+import type { AuthorityState } from "#controllers/runtime/certificates/authority.ts";
+import { decodeAuthority } from "#controllers/runtime/certificates/secret-data.ts";
 
 import type { Site } from "../bed.ts";
 import { environmentHas, joinSite } from "../join.ts";

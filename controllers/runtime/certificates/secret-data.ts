@@ -7,6 +7,23 @@ import type { AuthorityState, KeyPair } from "./authority.ts";
 
 type SecretData = Readonly<Record<string, string>>;
 
+/** Encodes texts in base64, as the `data` of a Secret holds them. */
+export function encodeValues(data: SecretData): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(data).map(([key, value]) => [key, Buffer.from(value).toString("base64")]),
+  );
+}
+
+/** Decodes the `data` of a Secret into texts. */
+export function decodeValues(data: SecretData | undefined): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(data ?? {}).map(([key, value]) => [
+      key,
+      Buffer.from(value, "base64").toString(),
+    ]),
+  );
+}
+
 /** Data of the Secret of a CA: tls (signs), next (trusted, signs later), previous (trusted). */
 export function encodeAuthority(state: AuthorityState): SecretData {
   return {

@@ -8,6 +8,7 @@
 // hub that may be away, so with peers it also waits until they have acknowledged it.
 import "reflect-metadata";
 import { createHash, webcrypto } from "node:crypto";
+import { isIP } from "node:net";
 
 import * as x509 from "@peculiar/x509";
 
@@ -237,10 +238,11 @@ export async function createAuthority(policy: AuthorityPolicy, nowMs: number): P
 /**
  * Issues a leaf for both sides of mTLS. `identity` is its only URI SAN
  * (`spiffe://<cluster uid>/ns/<namespace>/<kind>/<name>`); peers authorise by it, not by host name.
+ * A server whose clients do check its DNS name or IP address gives that as `host` instead.
  */
 export async function issueLeaf(
   authority: KeyPair,
-  identity: string,
+  identity: string | { readonly host: string },
   policy: AuthorityPolicy,
   nowMs: number,
 ): Promise<KeyPair> {
@@ -272,7 +274,11 @@ export async function issueLeaf(
         x509.ExtendedKeyUsage.serverAuth,
         x509.ExtendedKeyUsage.clientAuth,
       ]),
-      new x509.SubjectAlternativeNameExtension([{ type: "url", value: identity }]),
+      new x509.SubjectAlternativeNameExtension([
+        typeof identity === "string"
+          ? { type: "url", value: identity }
+          : { type: isIP(identity.host) === 0 ? "dns" : "ip", value: identity.host },
+      ]),
       await x509.AuthorityKeyIdentifierExtension.create(signer),
     ],
   });

@@ -1,0 +1,40 @@
+// Takes apart and compares the JSON of kube objects whose type is not known.
+import { isDeepStrictEqual } from "node:util";
+
+import { isRecord } from "#api/base/index.ts";
+
+import type { JsonPatchOperation } from "../client/client.ts";
+
+/** A kube object, or a part of one. */
+export type Document = Readonly<Record<string, unknown>>;
+
+/** The object's metadata; empty if it has none. */
+export function metadataOf({ metadata }: Document): Document {
+  return isRecord(metadata) ? metadata : {};
+}
+
+/** Everything but the object's type and metadata. */
+export function contentOf(object: Document): Document {
+  const { apiVersion: _version, kind: _kind, metadata: _metadata, ...content } = object;
+  return content;
+}
+
+/** The JSON patch (RFC 6902) that turns one JSON value into another. */
+export function computePatch(
+  before: unknown,
+  after: unknown,
+  path = "",
+): readonly JsonPatchOperation[] {
+  if (isDeepStrictEqual(before, after)) return [];
+  if (before === undefined) return [{ op: "add", path, value: after }];
+  if (after === undefined) return [{ op: "remove", path }];
+  if (Array.isArray(before) && Array.isArray(after) && before.length <= after.length) {
+    return after.flatMap((item, at) => computePatch(before[at], item, `${path}/${at}`));
+  }
+  if (!isRecord(before) || !isRecord(after)) return [{ op: "replace", path, value: after }];
+  const [old, next] = [new Map(Object.entries(before)), new Map(Object.entries(after))];
+  return [...new Set([...old.keys(), ...next.keys()])].flatMap((key) => {
+    const step = key.replaceAll("~", "~0").replaceAll("/", "~1");
+    return computePatch(old.get(key), next.get(key), `${path}/${step}`);
+  });
+}

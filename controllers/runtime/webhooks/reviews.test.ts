@@ -1,0 +1,128 @@
+// Tests the answers to reviews, from the text of the request to the response.
+import { describe, expect, it } from "@jest/globals";
+import fc from "fast-check";
+
+import { ALARM_V2, alarmAdmission, alarmConversion, alarmV1 } from "../testing/alarms.ts";
+import { jsonPatch } from "../testing/json.ts";
+import { memoryLogger } from "../testing/memory-logger.ts";
+import { pathOf, type Admission, type Step } from "./define.ts";
+import { computePatch } from "./documents.ts";
+import { routesOf } from "./reviews.ts";
+
+function alarm(cron: string, metadata = {}, more = {}): object {
+  return { kind: "Alarm", metadata, spec: { schedule: { cron }, ...more } };
+}
+
+function review(
+  step: Step,
+  object: unknown,
+  oldObject: unknown,
+  admission: Admission = alarmAdmission,
+): unknown {
+  const request = { uid: "u", object, oldObject, userInfo: { username: "ann", groups: ["dev"] } };
+  const text = JSON.stringify({
+    apiVersion: "admission.k8s.io/v1",
+    kind: "AdmissionReview",
+    request,
+  });
+  return routesOf([admission], memoryLogger()).get(pathOf(step, ALARM_V2))?.answer(text)?.[
+    "response"
+  ];
+}
+
+describe("admission", () => {
+  const deleting = { deletionTimestamp: "set" };
+  it.each([
+    ["a new object", null, alarm("bad"), false, 0],
+    ["a removed finalizer", alarm("bad", { finalizers: ["a"] }), alarm("bad"), true, 0],
+    ["a removed owner", alarm("bad", { ownerReferences: [{ uid: "a" }] }), alarm("bad"), true, 0],
+    [
+      "an annotation and a new default",
+      alarm("bad"),
+      alarm("bad", { annotations: { a: "" } }, { limit: 3 }),
+      true,
+      1,
+    ],
+    ["another bad value", alarm("bad"), alarm("worse", {}, { limit: 3 }), false, 0],
+    ["an edit during deletion", alarm("@a", deleting), alarm("bad", deleting), false, 0],
+  ])("judges an invalid spec with %s", (_what, old, object, allowed, count) => {
+    const warnings = Array.from({ length: count }, () => "spec.schedule.cron: must start with @");
+    expect(review("validate", object, old)).toMatchObject({ uid: "u", allowed, warnings });
+  });
+
+  it("sets no default when a finalizer is removed", () => {
+    expect(review("default", alarm("@a"), null)).toHaveProperty("patchType", "JSONPatch");
+    expect(review("default", alarm("@a"), alarm("@a", { finalizers: ["a"] }))).not.toHaveProperty(
+      "patch",
+    );
+  });
+
+  it("passes the user", () => {
+    const admission: Admission = {
+      kind: ALARM_V2,
+      validate: (_object, { user }) => [{ path: user.name, message: user.groups.join() }],
+    };
+    expect(review("validate", alarm("@a"), null, admission)).toHaveProperty(
+      "status.message",
+      "ann: dev",
+    );
+  });
+
+  it.each(["default", "validate"] as const)("refuses the write if %s returns a promise", (step) => {
+    const admission = { kind: ALARM_V2, [step]: () => Promise.resolve([]) };
+    expect(review(step, alarm("@a"), null, admission)).toMatchObject({
+      allowed: false,
+      status: { code: 500, message: expect.stringContaining("must return") },
+    });
+  });
+
+  it("computes a patch that gives the defaulted object", () => {
+    const { map } = fc.letrec<{ map: Record<string, unknown>; value: unknown }>((tie) => ({
+      map: fc.dictionary(fc.constantFrom("a", "a/b", "~1", "", "constructor"), tie("value"), {
+        noNullPrototype: true,
+      }),
+      value: fc.oneof(
+        { maxDepth: 3 },
+        fc.constantFrom(null, 0, "x"),
+        tie("map"),
+        fc.array(tie("value"), { maxLength: 3 }),
+      ),
+    }));
+    fc.assert(
+      fc.property(map, map, (before, after) => {
+        expect(
+          jsonPatch(
+            before,
+            computePatch(before, after).map((one) => ({ ...one })),
+          ),
+        ).toEqual(after);
+      }),
+    );
+  });
+});
+
+describe("conversion", () => {
+  function converted(object: string, version = "example.io/v2"): string {
+    const request = `{"uid":"u","desiredAPIVersion":"${version}","objects":[${object}]}`;
+    const text = `{"apiVersion":"apiextensions.k8s.io/v1","kind":"ConversionReview","request":${request}}`;
+    return JSON.stringify(
+      routesOf([alarmConversion], memoryLogger()).get("/convert")?.answer(text),
+    );
+  }
+
+  it("does not round an int64", () => {
+    const limit = '"limit":9223372036854775807';
+    expect(converted(`{"apiVersion":"example.io/v1","kind":"Alarm","spec":{${limit}}}`)).toContain(
+      limit,
+    );
+  });
+
+  it.each([
+    ["example.io/v3", "add a spoke for example.io/v3"],
+    ["other.io/v2", "no conversion of Alarm"],
+  ])("fails for %s", (version, message) => {
+    expect(converted(JSON.stringify(alarmV1("a", "@a")), version)).toMatch(
+      new RegExp(`Failure.*${message}`),
+    );
+  });
+});

@@ -1,0 +1,145 @@
+import type { Clock } from "#api/base/index.ts";
+
+import type { AuthorityPolicy, AuthorityState, KeyPair } from "../certificates/authority.ts";
+import {
+  applyAuthorityStep,
+  certificateValidity,
+  createAuthority,
+  issueLeaf,
+  planAuthority,
+  renewAtMs,
+  trustBundle,
+} from "../certificates/authority.ts";
+import {
+  decodeAuthority,
+  decodeValues,
+  encodeAuthority,
+  encodeValues,
+} from "../certificates/secret-data.ts";
+import type { Client, JsonPatchOperation } from "../client/client.ts";
+import { KINDS } from "../kinds/builtin.ts";
+import type { Live, ObjectKey } from "../kinds/kind.ts";
+import type { Endpoint, Registration, RegistrationKey } from "./registrations.ts";
+import { clientConfigsOf, leadsTo, secretNameOf } from "./registrations.ts";
+
+/** Settings and ports of {@link WebhookTrust}. */
+export interface TrustOptions {
+  readonly endpoint: Endpoint;
+  /** The name or address that the API server expects in the certificate. */
+  readonly host: string;
+  readonly registrations: readonly RegistrationKey[];
+  readonly policy: AuthorityPolicy;
+  readonly client: Client;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  /** Receives each new certificate of this replica. */
+  readonly present: (leaf: KeyPair) => void;
+}
+
+const FIELD_MANAGER = "webhook-certificates";
+
+/**
+ * Keeps the API server's trust in one replica. The replicas share a CA in a Secret, and each signs
+ * its own certificate with it. All of them rotate the CA and write its bundle, conditionally on the
+ * version that they read. They cannot leave that to the leader, which may be an older release
+ * without webhooks that ends only once they are ready.
+ */
+export class WebhookTrust {
+  readonly #options: TrustOptions;
+  readonly #secret: ObjectKey;
+  /** Describes the last certificate that was presented. */
+  #leaf: { readonly issuerPem: string; readonly renewAtMs: number } | undefined;
+  /** The last bundle that a pass left in all registrations, and the monotonic time of the first. */
+  #published = { bundle: "", sinceMs: 0 };
+
+  constructor(options: TrustOptions) {
+    this.#options = options;
+    this.#secret = { namespace: options.endpoint.namespace, name: secretNameOf(options.endpoint) };
+  }
+
+  /**
+   * Brings the CA, the certificate and the bundles up to date, and returns the time of the next
+   * pass; undefined if it changed the CA and must run again. Throws 409 if another replica was faster.
+   */
+  async pass(): Promise<number | undefined> {
+    const { client, clock, policy, registrations, signal } = this.#options;
+    // The Secret is read last, so a bundle never replaces one that came from a newer Secret.
+    const live = await Promise.all(
+      registrations.map((key) => client.get(key.kind, key, { signal })),
+    );
+    const secret = await client.get(KINDS.Secret, this.#secret, { signal });
+    const read = decodeAuthority(secret && decodeValues(secret.data));
+    if (read.kind === "malformed") {
+      throw new Error(
+        `Secret ${this.#secret.name}: ${read.message}; restore it, or delete it to start with a new CA`,
+      );
+    }
+    if (read.kind === "absent") {
+      await this.#store({ current: await createAuthority(policy, clock.nowMs()) }, secret);
+      return undefined;
+    }
+    const leafDueMs = await this.#renew(read.state.current);
+    const bundle = Buffer.from(trustBundle(read.state)).toString("base64");
+    for (const [at, key] of registrations.entries()) await this.#publish(key, live[at], bundle);
+    if (this.#published.bundle !== bundle)
+      this.#published = { bundle, sinceMs: clock.monotonicMs() };
+    const acknowledgedForMs = clock.monotonicMs() - this.#published.sinceMs;
+    const step = planAuthority(read.state, policy, clock.nowMs(), { acknowledgedForMs });
+    if (step.kind === "keep") return Math.min(step.recheckAtMs, leafDueMs);
+    await this.#store(await applyAuthorityStep(read.state, step, policy, clock.nowMs()), secret);
+    return undefined;
+  }
+
+  /** Presents a new certificate if one is due, and returns when the next one is. */
+  async #renew(issuer: KeyPair): Promise<number> {
+    const { host, policy, clock, present } = this.#options;
+    const issuerPem = issuer.certificatePem;
+    if (this.#leaf?.issuerPem !== issuerPem || clock.nowMs() >= this.#leaf.renewAtMs) {
+      const leaf = await issueLeaf(issuer, { host }, policy, clock.nowMs());
+      present(leaf);
+      this.#leaf = { issuerPem, renewAtMs: renewAtMs(certificateValidity(leaf.certificatePem)) };
+    }
+    return this.#leaf.renewAtMs;
+  }
+
+  async #publish(
+    key: RegistrationKey,
+    live: Live<Registration> | undefined,
+    bundle: string,
+  ): Promise<void> {
+    // An installer may create a registration after the pods are ready.
+    if (live === undefined) return;
+    const { client, endpoint, signal } = this.#options;
+    const patch = clientConfigsOf(live)
+      .filter(([, config]) => leadsTo(config, endpoint) && config.caBundle !== bundle)
+      .map(([pointer]): JsonPatchOperation => ({
+        op: "add",
+        path: `${pointer}/caBundle`,
+        value: bundle,
+      }));
+    if (patch.length === 0) return;
+    patch.push({
+      op: "replace",
+      path: "/metadata/resourceVersion",
+      value: live.metadata.resourceVersion,
+    });
+    await client.jsonPatch(key.kind, key, patch, { fieldManager: FIELD_MANAGER, signal });
+  }
+
+  async #store(state: AuthorityState, read: Live | undefined): Promise<void> {
+    const { client, signal } = this.#options;
+    const data = encodeValues(encodeAuthority(state));
+    const options = { fieldManager: FIELD_MANAGER, signal };
+    if (read === undefined) {
+      const secret = { apiVersion: "v1", kind: "Secret", metadata: this.#secret, data };
+      await client.apply(KINDS.Secret, secret, { ...options, expect: "Create" });
+      return;
+    }
+    // An apply would keep the keys that another manager owns, as after a restore from a backup.
+    const patch: readonly JsonPatchOperation[] = [
+      { op: "replace", path: "/metadata/resourceVersion", value: read.metadata.resourceVersion },
+      { op: "replace", path: "/data", value: data },
+    ];
+    await client.jsonPatch(KINDS.Secret, this.#secret, patch, options);
+  }
+}
