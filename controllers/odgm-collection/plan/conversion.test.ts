@@ -13,6 +13,7 @@ import {
 import type { OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 
 import { computeStatus } from "../status.ts";
+import { retainedEvents } from "../status/retained.ts";
 import type { MemberSeen, Observed } from "./observed.ts";
 import { plan } from "./plan.ts";
 
@@ -188,9 +189,10 @@ describe("retained data with three replicas", () => {
   const fewer = { ...retained, spec: { ...shape, replicas: 1 } };
 
   it("warns when a spec with fewer replicas removes some", () => {
-    expect(statusOf(fewer).events).toMatchObject([{ type: "Warning", reason: "ReplicasLowered" }]);
-    expect(statusOf({ ...fewer, isRetained: false }).events).toEqual([]);
-    expect(statusOf({ ...retained, spec: shape }).events).toEqual([]);
+    const eventsOf = (story: Story) => retainedEvents(observe(story), planOf(story));
+    expect(eventsOf(fewer)).toMatchObject([{ type: "Warning", reason: "ReplicasLowered" }]);
+    expect(eventsOf({ ...fewer, isRetained: false })).toEqual([]);
+    expect(eventsOf({ ...retained, spec: shape })).toEqual([]);
   });
 
   it("refuses too few partitions, names the replicas, and counts all partitions", () => {

@@ -16,6 +16,7 @@ function setUp(
   options: {
     readonly streamingLists?: boolean;
     readonly metadataOnly?: boolean;
+    readonly labelSelector?: string;
     readonly wrap?: (server: FakeApiServer) => Transport;
   } = {},
 ) {
@@ -36,7 +37,7 @@ function setUp(
   const reflector = new Reflector({
     kind: KINDS.ConfigMap,
     namespace: "",
-    labelSelector: "",
+    labelSelector: options.labelSelector ?? "",
     fieldSelector: "",
     metadataOnly: options.metadataOnly ?? false,
     rest,
@@ -52,6 +53,7 @@ function setUp(
     store,
     reflector,
     metrics,
+    logger,
     clock: world.clock,
     /** Sends an unrelated request through the same client. */
     ask: () => rest.call({ method: "GET", path: "/api/v1/namespaces/ns/configmaps" }),
@@ -508,4 +510,15 @@ describe("a reflector", () => {
     expect(live?.metadata.managedFields).toEqual([{ manager: "kubectl", operation: "Apply" }]);
     await world.end();
   });
+});
+
+it.each([
+  [{ labelSelector: "/owner-uid" }, false],
+  [{ streamingLists: false }, true],
+])("blames streaming lists only if a plain list works: %j", async (options, isBlamed) => {
+  const { clock, logger, reflector, end } = setUp(options);
+  await clock.advance(5_000);
+  expect(logger.lines.some(({ message }) => message.includes("not supported"))).toBe(isBlamed);
+  expect(reflector.lastError.includes("/owner-uid")).toBe(!isBlamed);
+  await end();
 });

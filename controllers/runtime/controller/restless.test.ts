@@ -56,7 +56,7 @@ describe("a controller without rest", () => {
     expect(writes).toBeGreaterThan(30);
     expect(writes).toBeLessThan(60);
     expect(count).toBeLessThan(700);
-    const warning = world.logger.lines.find((one) => one.message.includes("keeps changing"));
+    const warning = world.logger.lines.findLast((one) => one.message.includes("keeps changing"));
     expect(warning).toMatchObject({ fields: { object: "shop/w", paths: ["status.text"] } });
     const text = await metric(running.manager, "reconcile_restless_total");
     expect(text).toMatch(/reconcile_restless_total\{controller="widget",what="status"\} [1-9]/);
@@ -85,7 +85,7 @@ describe("a controller without rest", () => {
     const writes = patches(world, "/configmaps/");
     expect(writes).toBeGreaterThan(30);
     expect(writes).toBeLessThan(200);
-    const warning = world.logger.lines.find((one) => one.message.includes("keeps changing"));
+    const warning = world.logger.lines.findLast((one) => one.message.includes("keeps changing"));
     expect(warning).toMatchObject({ fields: { paths: ["ConfigMap w-map data.count"] } });
   });
 

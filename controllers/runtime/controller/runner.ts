@@ -173,6 +173,11 @@ export class ControllerRunner {
     }
   }
 
+  /** True if the object's last pass failed and will be retried. */
+  isRetrying(key: ObjectKey): boolean {
+    return (this.#queue?.failures(keyText(key)) ?? 0) > 0;
+  }
+
   /** Updates the work queue's gauges. */
   measure(): void {
     this.#queue?.measure();

@@ -9,6 +9,7 @@ import { exposeConditions } from "../conditions/condition-gauge.ts";
 import { assertIndependent } from "../controller/define.ts";
 import { ControllerRunner } from "../controller/runner.ts";
 import type { AnyController, Index, Reader } from "../controller/types.ts";
+import type { ObjectKey } from "../kinds/kind.ts";
 import { KINDS } from "../kinds/builtin.ts";
 import { kindId, type Live } from "../kinds/kind.ts";
 import { Cluster, Clusters, type ClusterDefaults } from "./cluster.ts";
@@ -131,6 +132,11 @@ export class Manager {
   /** The port of the health server; undefined before {@link run} and without one. */
   get healthPort(): number | undefined {
     return this.#health?.port;
+  }
+
+  /** True if the last pass of the named controller failed for this object and will be retried. */
+  isRetrying(controller: string, key: ObjectKey): boolean {
+    return this.#runners.some((runner) => runner.name === controller && runner.isRetrying(key));
   }
 
   /** Adds a controller. Names and field managers are unique. */

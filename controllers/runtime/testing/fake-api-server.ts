@@ -3,7 +3,6 @@ import { apiVersionOf, type KindId } from "#api/meta/index.ts";
 
 import type { CancelTimer } from "../base/timers.ts";
 import { TransportError } from "../client/errors.ts";
-import { compileSelector } from "../client/paths.ts";
 import type { ApiRequest, ApiResponse, Transport, WatchResponse } from "../client/transport.ts";
 import { KINDS } from "../kinds/builtin.ts";
 import type { Kind, KubeObject, Live, ObjectKey } from "../kinds/kind.ts";
@@ -12,6 +11,7 @@ import type { Webhook } from "../webhooks/define.ts";
 import type { FakeClock } from "./fake-clock.ts";
 import { FakeCollector } from "./fake-collector.ts";
 import { FakeStorage, type Backup, type Stored } from "./fake-storage.ts";
+import { FakeSchemas, parseSelector } from "./fake-validation.ts";
 import { FakeWatch } from "./fake-watch.ts";
 import { FakeWebhooks } from "./fake-webhooks.ts";
 import { FakeWrites, isCustom, type Write, type Written } from "./fake-writes.ts";
@@ -44,6 +44,8 @@ export interface FakeApiServerOptions {
   readonly clock: FakeClock;
   /** Custom kinds to serve besides Kubernetes' own. */
   readonly kinds?: readonly KindId[];
+  /** Parsed CRDs of those kinds. With its CRD, a kind refuses an apply with unknown fields. */
+  readonly crds?: readonly object[] | undefined;
   /** Webhooks whose functions the API server runs. It serves every version of a conversion. */
   readonly webhooks?: readonly Webhook[] | undefined;
   /** Whether the server supports streaming lists. The default is true. */
@@ -76,7 +78,7 @@ const TOKEN = /^snapshot-(\d+)-(\d+)$/;
  * A kube-apiserver in the process, over the same transport port as the real one. It does exactly
  * what operators use: CRUD, server-side apply with field ownership, watch with bookmarks, streaming
  * list and 410, resourceVersions, finalizers, garbage collection, status and scale subresources.
- * Schemas, defaults and CEL stay with the real server; test/conformance/apiserver holds both to one
+ * Types, defaults and CEL stay with the real server; test/conformance/apiserver holds both to one
  * suite. Faults are injected by `intercept` and by the methods on watches.
  *
  * Deterministic: no sockets, no timers but the given clock's.
@@ -118,13 +120,18 @@ export class FakeApiServer implements Transport {
     const { versions } = this.webhooks;
     this.storage = new FakeStorage(versions);
     this.#streamingLists = options.streamingLists ?? true;
-    for (const kind of [...Object.values<KindId>(KINDS), ...(options.kinds ?? []), ...versions.kinds]) {
+    for (const kind of [
+      ...Object.values<KindId>(KINDS),
+      ...(options.kinds ?? []),
+      ...versions.kinds,
+    ]) {
       this.#kinds.set(kindId(kind), kind);
     }
     this.#scaleFields = options.scaleFields ?? {};
     this.#collectorDelayMs = options.collectorDelayMs;
     const collect = (): void => this.#collectGarbage();
-    this.#writes = new FakeWrites(this.storage, options.clock, collect, this.webhooks);
+    const schemas = new FakeSchemas(options.crds);
+    this.#writes = new FakeWrites(this.storage, options.clock, collect, this.webhooks, schemas);
     this.#collector = new FakeCollector(this.storage, this.#writes);
   }
 
@@ -153,7 +160,7 @@ export class FakeApiServer implements Transport {
         ? answerOf(fault)
         : request.query?.["sendInitialEvents"] !== undefined && !this.#streamingLists
           ? new StatusError(422, "Invalid", "sendInitialEvents is forbidden").answer
-          : this.#unknownPath(request.path);
+          : this.#watchRefusal(request);
     if (refused !== undefined) {
       const { status, body, retryAfterMs } = this.#logged(
         request,
@@ -174,7 +181,8 @@ export class FakeApiServer implements Transport {
       namespace: key.namespace,
       matches: this.#matcher(request),
       query: request.query ?? {},
-      render: (stored) => this.#render(this.webhooks.versions.storedAs(kind, stored), request.accept),
+      render: (stored) =>
+        this.#render(this.webhooks.versions.storedAs(kind, stored), request.accept),
       lag: () => this.lag(),
       listLag: () => this.listLag(),
       ended: () => this.#watches.delete(watch),
@@ -321,9 +329,10 @@ export class FakeApiServer implements Transport {
   }
 
   /** The 404 for a kind that is not served. */
-  #unknownPath(path: string): Answer | undefined {
+  #watchRefusal(request: ApiRequest): Answer | undefined {
     try {
-      this.#target(path);
+      this.#target(request.path);
+      this.#matcher(request);
       return undefined;
     } catch (cause) {
       if (cause instanceof StatusError) return cause.answer;
@@ -466,7 +475,7 @@ export class FakeApiServer implements Transport {
   }
 
   #matcher(request: ApiRequest): (stored: Stored) => boolean {
-    const labels = compileSelector(request.query?.["labelSelector"] ?? "");
+    const labels = parseSelector(request.query?.["labelSelector"] ?? "");
     const field = /^metadata\.name=(.+)$/.exec(request.query?.["fieldSelector"] ?? "");
     return (stored) =>
       labels(stored.object.metadata.labels) &&

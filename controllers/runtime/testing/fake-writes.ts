@@ -5,6 +5,7 @@ import type { ObjectKey } from "../kinds/kind.ts";
 import type { Stored, StoredMeta } from "./fake-storage.ts";
 import type { FakeStorage } from "./fake-storage.ts";
 import { FOREGROUND, keyOfStored, ORPHAN } from "./fake-storage.ts";
+import { invalidField, type FakeSchemas } from "./fake-validation.ts";
 import type { FakeWebhooks } from "./fake-webhooks.ts";
 import { applyFields, parseFields, updateFields, type ManagerFields } from "./field-ownership.ts";
 import { sameFields } from "./field-set.ts";
@@ -57,9 +58,17 @@ export class FakeWrites {
   /** Called after a write that may leave something for the garbage collector. */
   readonly #garbage: () => void;
   readonly #webhooks: FakeWebhooks;
+  readonly #schemas: FakeSchemas;
   #uids = 0;
 
-  constructor(storage: FakeStorage, clock: Clock, garbage: () => void, webhooks: FakeWebhooks) {
+  constructor(
+    storage: FakeStorage,
+    clock: Clock,
+    garbage: () => void,
+    webhooks: FakeWebhooks,
+    schemas: FakeSchemas,
+  ) {
+    this.#schemas = schemas;
     this.#webhooks = webhooks;
     this.#storage = storage;
     this.#clock = clock;
@@ -166,6 +175,7 @@ export class FakeWrites {
     if ("managedFields" in desired.metadata) {
       throw new StatusError(400, "BadRequest", "metadata.managedFields must be nil");
     }
+    this.#schemas.checkApply(write.kind, write.subresource, desired);
     if (live === undefined) {
       if (write.subresource !== "") throw notFound(write);
       if (uid !== undefined) {
@@ -310,6 +320,8 @@ export class FakeWrites {
   #store(write: Write, given: Stored, live?: Stored): Stored {
     const old = live && this.#storage.get(write.kind, keyOfStored(live));
     const next = this.#webhooks.review(write, given, old);
+    const problem = invalidField(write.kind, next.object, old?.object);
+    if (problem !== undefined) throw invalid(write, problem.field, problem.message);
     if (live === undefined || old === undefined) {
       return write.dryRun ? next : this.#put(write.kind, next);
     }

@@ -180,6 +180,8 @@ export interface WidgetWorld {
   readonly logger: Logger & { readonly lines: readonly { readonly message: string }[] };
   /** Starts a manager; `stop` stops it and waits. */
   start(options?: Partial<ManagerOptions>, overrides?: Partial<WidgetController>): RunningManager;
+  /** Starts a manager with other controllers. */
+  run(controllers: readonly AnyController[], options?: Partial<ManagerOptions>): RunningManager;
 }
 
 export interface RunningManager {
@@ -200,38 +202,35 @@ export function widgetWorld(
   const port: WidgetPort = { calls: [], fail: false };
   const logger = memoryLogger();
   let started = 0;
-  return {
-    server,
-    clock: world.clock,
-    port,
-    logger,
-    start(managerOptions = {}, overrides = {}) {
-      const controller = new AbortController();
-      const clock: Clock = world.clock;
-      const manager = new Manager({
-        name: "widget-operator",
-        identity: `pod-${started++}`,
-        cluster: server,
-        logger,
-        clock,
-        timers: world.clock,
-        rng: seededRng(started),
-        freezeObjects: true,
-        ...managerOptions,
-      });
-      manager.add(widgetController(port, overrides));
-      const running = manager.run(controller.signal);
-      return {
-        manager,
-        async stop() {
-          controller.abort();
-          for (let turn = 0; turn < 40; turn++) {
-            await settle();
-            await world.clock.advance(1_000);
-          }
-          await running;
-        },
-      };
-    },
+  const run: WidgetWorld["run"] = (controllers, managerOptions = {}) => {
+    const controller = new AbortController();
+    const clock: Clock = world.clock;
+    const manager = new Manager({
+      name: "widget-operator",
+      identity: `pod-${started++}`,
+      cluster: server,
+      logger,
+      clock,
+      timers: world.clock,
+      rng: seededRng(started),
+      freezeObjects: true,
+      ...managerOptions,
+    });
+    for (const one of controllers) manager.add(one);
+    const running = manager.run(controller.signal);
+    return {
+      manager,
+      async stop() {
+        controller.abort();
+        for (let turn = 0; turn < 40; turn++) {
+          await settle();
+          await world.clock.advance(1_000);
+        }
+        await running;
+      },
+    };
   };
+  const start: WidgetWorld["start"] = (managerOptions, overrides) =>
+    run([widgetController(port, overrides)], managerOptions);
+  return { server, clock: world.clock, port, logger, start, run };
 }

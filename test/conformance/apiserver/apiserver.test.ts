@@ -10,11 +10,12 @@ import { openControlPlane } from "#hack/cluster/index.ts";
 
 import { APPLY_CASES } from "./cases-apply.ts";
 import { READ_CASES } from "./cases-reads.ts";
+import { VALIDATION_CASES } from "./cases-validation.ts";
 import { WRITE_CASES } from "./cases-writes.ts";
 import { GIZMO, GIZMO_CRD } from "./gizmo.ts";
 import { Session, type ApiDriver } from "./session.ts";
 
-const CASES = [...WRITE_CASES, ...APPLY_CASES, ...READ_CASES];
+const CASES = [...WRITE_CASES, ...APPLY_CASES, ...READ_CASES, ...VALIDATION_CASES];
 
 let real: ApiDriver;
 let close: () => Promise<void>;
@@ -54,7 +55,7 @@ function namespaceOf(at: number): string {
 
 function fake(): ApiDriver {
   const clock = new FakeClock({ settleTurns: 2 });
-  const transport = new FakeApiServer({ clock, kinds: [GIZMO] });
+  const transport = new FakeApiServer({ clock, kinds: [GIZMO], crds: [GIZMO_CRD] });
   return { transport, moment: () => clock.advance(1_000) };
 }
 

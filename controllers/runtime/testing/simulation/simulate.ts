@@ -7,6 +7,7 @@ import { WebhookRefusal } from "../fake-webhooks.ts";
 import { behindOf } from "./behind.ts";
 import { STANDARD_INVARIANTS } from "./invariants/index.ts";
 import { isOwnWrite } from "./process.ts";
+import { Schedule } from "./schedule.ts";
 import { Trace } from "./trace.ts";
 import { troublesOf } from "./troubles.ts";
 import type { Simulation, SimulationReport } from "./types.ts";
@@ -50,18 +51,21 @@ class Run<W> {
   readonly #sim: SimWorld;
   readonly #world: W;
   readonly #trace: Trace;
+  readonly #schedule: Schedule;
   readonly #violations: string[] = [];
   readonly #looks: (() => void)[] = [];
-  #writes: string[] = [];
+  #writes: { readonly line: string; readonly path: string }[] = [];
   #writeCount = 0;
   #isStopped = false;
 
   constructor(simulation: Simulation<W>) {
     this.#simulation = simulation;
     const { seed, kinds, sabotage = {}, lease = {}, setup, invariants = [] } = simulation;
-    const sim = new SimWorld({ seed, kinds, sabotage, lease, webhooks: simulation.webhooks });
+    const { webhooks, crds } = simulation;
+    const sim = new SimWorld({ seed, kinds, sabotage, lease, webhooks, crds });
     sim.server.webhooks.onBug = (what) => this.#violated("webhooks", what);
     this.#sim = sim;
+    this.#schedule = new Schedule(sim);
     this.#trace = new Trace(() => sim.clock.monotonicMs(), simulation.traceAll);
     // Without a `setup`, the simulator's own world is used.
     this.#world = setup?.(sim, sim.dice.fork()) ?? (sim as unknown as W);
@@ -80,7 +84,7 @@ class Run<W> {
       this.#trace.detail(line);
       if (!isOwnWrite(request)) return;
       this.#writeCount += 1;
-      this.#writes.push(line);
+      this.#writes.push({ line, path: request.path });
     });
     sim.server.storage.subscribe(({ version, type, kind, stored, actor }) => {
       this.#trace.detail(
@@ -261,12 +265,14 @@ class Run<W> {
     return troubles.length > 0 ? troubles : behindOf(this.#sim);
   }
 
-  /** Checks that nothing is written while nothing changes. */
+  /** Checks that only scheduled work is written while nothing changes. */
   async #atRest(when: string, forMs: number): Promise<void> {
     this.#writes = [];
+    this.#schedule.beginRest();
     await this.#sim.clock.advance(forMs);
-    for (const write of this.#writes) {
-      this.#violated("no-write-without-difference", `${when}: ${write}`);
+    for (const { line, path } of this.#writes) {
+      if (this.#schedule.explains(path)) continue;
+      this.#violated("no-write-without-difference", `${when}: ${line}`);
     }
   }
 }

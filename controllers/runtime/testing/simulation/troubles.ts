@@ -1,8 +1,10 @@
 // Decides from an object's own status whether it has settled.
 import type { Condition } from "#api/meta/index.ts";
 
-import { kindId } from "../../kinds/kind.ts";
-import type { Stored } from "../fake-storage.ts";
+import { finalizerOf } from "../../controller/steps.ts";
+import type { AnyController } from "../../controller/types.ts";
+import { KINDS } from "../../kinds/builtin.ts";
+import { keyOfStored, type Stored } from "../fake-storage.ts";
 import type { SimWorld } from "./world.ts";
 
 /** Conditions of any object, empty if it has none. */
@@ -28,8 +30,31 @@ export function troubleOf({ object }: Stored): string | undefined {
 
 /** Objects of the controllers' own kinds that are not settled. */
 export function troublesOf(sim: SimWorld): readonly string[] {
-  const kinds = new Map(sim.controllers.map(({ kind }) => [kindId(kind), kind]));
-  return [...kinds.values()].flatMap((kind) =>
-    sim.server.storage.list(kind).flatMap((stored) => troubleOf(stored) ?? []),
+  const troubles = sim.controllers.flatMap((controller) =>
+    sim.server.storage.list(controller.kind).flatMap((stored) => {
+      const own = controller.writesStatus ? troubleOf(stored) : deletionOf(controller, stored);
+      if (controller.writesStatus && own === undefined) return [];
+      return [own, failureOf(sim, controller, stored)].filter((one) => one !== undefined);
+    }),
   );
+  return [...new Set(troubles)];
+}
+
+function deletionOf(controller: AnyController, { object }: Stored): string | undefined {
+  const { name, deletionTimestamp, finalizers = [] } = object.metadata;
+  const isHeld =
+    deletionTimestamp !== undefined && finalizers.includes(finalizerOf(controller).name);
+  return isHeld ? `${controller.kind.kind} ${name} is still being deleted` : undefined;
+}
+
+/** Why the object's passes fail, which a status that is absent or refused cannot tell. */
+function failureOf(sim: SimWorld, controller: AnyController, stored: Stored): string | undefined {
+  const { name, uid } = stored.object.metadata;
+  const key = keyOfStored(stored);
+  if (!sim.alive.some(({ manager }) => manager?.isRetrying(controller.name, key))) return undefined;
+  const notes = sim.server
+    .readAll(KINDS.Event)
+    .filter(({ type, regarding }) => type === "Warning" && regarding?.uid === uid)
+    .map(({ note }) => note);
+  return `${controller.kind.kind} ${name} keeps failing: ${[...new Set(notes)].join("; ")}`;
 }

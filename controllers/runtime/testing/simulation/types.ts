@@ -49,6 +49,8 @@ export interface Simulation<W> {
   readonly controllers: (host: Host<W>) => readonly AnyController[];
   /** Custom kinds that the API server serves: one's own and those of children. */
   readonly kinds: readonly KindId[];
+  /** Parsed CRDs of those kinds. With its CRD, a kind refuses an apply with unknown fields. */
+  readonly crds?: readonly object[];
   /**
    * Webhooks whose functions the API server runs. A refusal ends a user's action. An exception or a
    * lossy conversion violates `webhooks`.

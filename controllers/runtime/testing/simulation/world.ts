@@ -39,6 +39,7 @@ const LEASE = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000 } as const;
 export interface SimWorldOptions {
   readonly seed: number;
   readonly kinds: readonly KindId[];
+  readonly crds?: readonly object[] | undefined;
   readonly webhooks?: readonly Webhook[] | undefined;
   readonly sabotage?: Sabotage;
   /** Times of the leader election; the runtime's own if not given. */
@@ -83,6 +84,7 @@ export class SimWorld {
     this.server = new FakeApiServer({
       clock: this.clock,
       kinds,
+      crds: options.crds,
       webhooks: options.webhooks,
       streamingLists: this.dice.chance(STREAMING_SHARE),
       collectorDelayMs: () => this.faults.collectorMs(),
@@ -94,6 +96,12 @@ export class SimWorld {
   /** Processes that were not killed. */
   get alive(): readonly SimProcess[] {
     return this.processes.filter((process) => process.isAlive);
+  }
+
+  /** True if a controller writes the status of this kind. */
+  hasOurStatus(kind: KindId): boolean {
+    const isOfKind = (one: KindId): boolean => one.group === kind.group && one.kind === kind.kind;
+    return this.controllers.some((one) => one.writesStatus && isOfKind(one.kind));
   }
 
   /** How long a standby waits for a leader that is gone. */

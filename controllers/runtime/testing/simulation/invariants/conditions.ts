@@ -1,6 +1,5 @@
 import type { Condition } from "#api/meta/index.ts";
 
-import { kindId } from "../../../kinds/kind.ts";
 import { conditionsOf } from "../troubles.ts";
 import type { Invariant } from "../types.ts";
 import type { SimWorld } from "../world.ts";
@@ -47,9 +46,8 @@ export const conditionsAgree: Invariant<SimWorld> = {
   name: "conditions",
   source: "kstatus; Kubernetes API conventions",
   begin(world, violated) {
-    const ours = new Set(world.kinds.map(kindId));
     world.server.storage.subscribe(({ kind, type, stored, previous, actor }) => {
-      if (actor !== "client" || type === "DELETED" || !ours.has(kindId(kind))) return;
+      if (actor !== "client" || type === "DELETED" || !world.hasOurStatus(kind)) return;
       if (stored.object["status"] === undefined) return;
       const now = conditionsOf(stored.object);
       const before = previous === undefined ? [] : conditionsOf(previous.object);

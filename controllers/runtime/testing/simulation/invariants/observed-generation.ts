@@ -1,4 +1,3 @@
-import { kindId } from "../../../kinds/kind.ts";
 import type { Invariant } from "../types.ts";
 import type { SimWorld } from "../world.ts";
 
@@ -10,11 +9,10 @@ export const observedGeneration: Invariant<SimWorld> = {
   name: "observed-generation",
   source: "kstatus",
   begin(world, violated) {
-    const ours = new Set(world.kinds.map(kindId));
     const seen = new Map<string, number>();
     world.server.storage.subscribe(({ kind, type, stored, actor }) => {
       if (actor === "restore") seen.delete(stored.object.metadata.uid);
-      if (type === "DELETED" || !ours.has(kindId(kind))) return;
+      if (type === "DELETED" || !world.hasOurStatus(kind)) return;
       const { name, uid, generation = 0 } = stored.object.metadata;
       const status = stored.object["status"] as
         | { readonly observedGeneration?: number }
