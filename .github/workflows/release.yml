@@ -62,13 +62,14 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 24
-      - name: Build the manifests, the chart and the package
+      - name: Build the manifests, the chart and the packages
         run: |
           npm run release -- --registry "ghcr.io/${GITHUB_REPOSITORY,,}" --out .build/release
           npm run package
           tar -czf .build/release.tar.gz -C .build release
           # The file of the package has the same name as that of the chart.
           cp .build/package/*.tgz .build/oaas-npm.tgz
+          npm run package -- --framework --out .build/framework
       - name: Publish the chart and the files
         env:
           GH_TOKEN: ${{ github.token }}
@@ -76,7 +77,8 @@ jobs:
           helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
           helm push .build/release/*.tgz "oci://ghcr.io/${GITHUB_REPOSITORY,,}/charts"
           gh release create "$GITHUB_REF_NAME" --verify-tag --notes "See CHANGELOG.md." \
-            .build/release/*.{yaml,tgz} .build/release.tar.gz .build/oaas-npm.tgz
+            .build/release/*.{yaml,tgz} .build/release.tar.gz .build/oaas-npm.tgz \
+            .build/framework/*.tgz
 
   # A job of its own can be repeated alone, and runs no dependency with the right to publish.
   npm:

@@ -3,7 +3,8 @@ import { describe, expect, it } from "@jest/globals";
 import type { PermissionRule } from "#controllers/runtime/index.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
 
-import { mergeRules, operatorRights, rbacFiles, rightsOf, s3Rights } from "./rbac.ts";
+import { mergeRules } from "./merge-rules.ts";
+import { operatorRights, rbacFiles, rightsOf, s3Rights } from "./rbac.ts";
 
 const OPERATOR = { name: "op-operator", namespace: "op-system" };
 

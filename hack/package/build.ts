@@ -1,24 +1,22 @@
 // Builds this project as an npm package, for users without a clone: JavaScript, declarations and a
-// manifest with exactly the dependencies that these files import. package.json decides the content:
-// the `exports` and the files that they import are compiled one by one, and each program of `bin`
-// is bundled.
+// manifest with exactly the dependencies that these files import. The exported modules and the
+// files that they import are compiled one by one, and each program is bundled.
 
 import { join, relative } from "node:path";
 
 import { build } from "esbuild";
 import ts from "typescript";
 
+import { PLATFORM, type Contents } from "./contents.ts";
+
 /** The fields of the repository's package.json from which the package is made. */
 export interface RootManifest {
-  readonly name: string;
   readonly version: string;
   readonly license: string;
   /** The commands start under this Node and install the newer one that they need. */
   readonly engines: Readonly<Record<string, string>>;
   /** Maps each entry point to its TypeScript file. Both begin with `./`. */
   readonly exports: Readonly<Record<string, string>>;
-  /** Maps each command to the file that starts it. */
-  readonly bin: Readonly<Record<string, string>>;
   readonly dependencies: Readonly<Record<string, string>>;
   readonly devDependencies: Readonly<Record<string, string>>;
 }
@@ -34,14 +32,6 @@ export class PackageError extends Error {
   override readonly name = "PackageError";
 }
 
-/** Programs that commands and other programs start, without `.ts`. */
-const PROGRAMS = [
-  "cli/main",
-  "cli/dev/class/main",
-  "cli/embedded/main",
-  "cli/tests/hook/main",
-  "hack/gen/crd-main",
-];
 /** The folder of the bundled programs in the package. bin/start.mjs looks for them there. */
 const BUNDLES = "dist";
 
@@ -51,14 +41,12 @@ const BUNDLES = "dist";
  */
 const LEFT_OUT: ReadonlySet<string> = new Set(["@automerge/automerge"]);
 
-/** Packages that are imported only on demand, and that a user who needs them installs. */
-const OPTIONAL_PEERS: readonly string[] = ["@eclipse-zenoh/zenoh-ts", "testcontainers"];
-
 /** Imports between units (`#api/...ts`) are not rewritten, as the manifest's `imports` do that. */
 const NOT_REWRITTEN = 2877;
 
 /** The options of a package build. */
 export interface BuildOptions {
+  readonly contents: Contents;
   /** Skips the type check because it has been done already, which makes the build faster. */
   readonly isChecked?: boolean;
 }
@@ -70,28 +58,35 @@ export interface BuildOptions {
 export async function buildPackage(
   root: string,
   manifest: RootManifest,
-  { isChecked = false }: BuildOptions = {},
+  { contents, isChecked = false }: BuildOptions,
 ): Promise<BuiltPackage> {
-  const bundling = bundlePrograms(root);
-  const entries = Object.values(manifest.exports).map((file) => join(root, file));
+  const bundling = bundlePrograms(root, contents.programs);
+  const entries = entriesOf(manifest, contents).map(([, file]) => join(root, file));
   const emitted = emit(root, entries, isChecked);
   const bundles = await bundling;
   const files = new Map([...emitted, ...bundles.files]);
   const specifiers = [...[...emitted.values()].flatMap(importsOf), ...bundles.imports];
-  const packed = packedManifest(manifest, specifiers);
+  const packed = packedManifest(manifest, specifiers, contents);
   files.set("package.json", `${JSON.stringify(packed, undefined, 2)}\n`);
   return { files };
 }
 
+function entriesOf(manifest: RootManifest, contents: Contents): readonly [string, string][] {
+  return Object.entries(manifest.exports).filter(([entry]) => contents.entries.test(entry));
+}
+
 /** Bundles the programs. Shared code goes into common chunks, so that each program loads little. */
-async function bundlePrograms(root: string): Promise<{
+async function bundlePrograms(
+  root: string,
+  programs: readonly string[],
+): Promise<{
   readonly files: ReadonlyMap<string, string>;
   readonly imports: readonly string[];
 }> {
   const outdir = join(root, BUNDLES);
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
-    entryPoints: PROGRAMS.map((program) => `${program}.ts`),
+    entryPoints: programs.map((program) => `${program}.ts`),
     outbase: root,
     outdir,
     bundle: true,
@@ -183,7 +178,11 @@ function javaScriptOf(path: string): string {
  * are those of `specifiers` in the very versions that we test with. Throws PackageError for one
  * that is not in the repository's manifest.
  */
-export function packedManifest(manifest: RootManifest, specifiers: readonly string[]): object {
+export function packedManifest(
+  manifest: RootManifest,
+  specifiers: readonly string[],
+  contents: Contents = PLATFORM,
+): object {
   const known = { ...manifest.devDependencies, ...manifest.dependencies };
   const names = [...new Set(specifiers.flatMap(packageOf))].filter((name) => !LEFT_OUT.has(name));
   const versions = names.sort().map((name) => {
@@ -191,16 +190,16 @@ export function packedManifest(manifest: RootManifest, specifiers: readonly stri
     if (version === undefined) throw new PackageError(`${name} is imported, but no dependency`);
     return [name, version] as const;
   });
-  const dependencies = versions.filter(([name]) => !OPTIONAL_PEERS.includes(name));
-  const peers = versions.filter(([name]) => OPTIONAL_PEERS.includes(name));
-  const exported = Object.entries(manifest.exports).map(([entry, file]) => [
+  const dependencies = versions.filter(([name]) => !contents.optionalPeers.test(name));
+  const peers = versions.filter(([name]) => contents.optionalPeers.test(name));
+  const exported = entriesOf(manifest, contents).map(([entry, file]) => [
     entry,
     { types: file.replace(/\.ts$/, ".d.ts"), default: javaScriptOf(file) },
   ]);
   return {
-    name: manifest.name,
+    name: contents.name,
     version: manifest.version,
-    description: "Classes in TypeScript whose fields are durable state, and the command oaas",
+    description: contents.description,
     license: manifest.license,
     type: "module",
     engines: manifest.engines,
@@ -208,7 +207,7 @@ export function packedManifest(manifest: RootManifest, specifiers: readonly stri
     imports: Object.fromEntries(
       ["api", "controllers", "workloads"].map((unit) => [`#${unit}/*.ts`, `./${unit}/*.js`]),
     ),
-    bin: manifest.bin,
+    bin: Object.fromEntries(contents.commands.map((name) => [name, `bin/${name}.mjs`])),
     dependencies: Object.fromEntries(dependencies),
     peerDependencies: Object.fromEntries(peers.map(([name, version]) => [name, `^${version}`])),
     peerDependenciesMeta: Object.fromEntries(peers.map(([name]) => [name, { optional: true }])),

@@ -1,26 +1,23 @@
 // `npm run package`: packs this project into one file that npm can install.
 
-import { execFile } from "node:child_process";
-import { mkdir, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { parseArgs, promisify } from "node:util";
+import { parseArgs } from "node:util";
 
 import { errorMessage } from "#api/base/index.ts";
 
 import { PackageError } from "./build.ts";
-import { writePackage } from "./write.ts";
-
-const run = promisify(execFile);
+import { FRAMEWORK, PLATFORM } from "./contents.ts";
+import { writePackage, writePacked } from "./write.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 
-const HELP = `npm run package [-- --out FOLDER]
+const HELP = `npm run package -- [--framework] [--out FOLDER]
 
 Builds the npm package as JavaScript with declarations: the modules "oaas", "oaas/client",
 "oaas/zenoh", "oaas/testing" and "oaas/functions", the commands oaas and kubectl-oaas, the operator
 framework and the CRD compiler. Prints the path of the file, for "npm install oaas@file:FILE".
 
+  --framework     builds the small package: the operator framework, its scaffold and the compiler
   --files FOLDER  writes the files into this empty folder and packs nothing; types are not checked
   --out FOLDER    where the file goes; .build/package if not given
 `;
@@ -29,6 +26,7 @@ async function main(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
     options: {
+      framework: { type: "boolean" },
       out: { type: "string" },
       files: { type: "string" },
       help: { type: "boolean", short: "h" },
@@ -38,28 +36,14 @@ async function main(args: readonly string[]): Promise<number> {
     process.stdout.write(HELP);
     return 0;
   }
+  const contents = values.framework === true ? FRAMEWORK : PLATFORM;
   if (values.files !== undefined) {
-    await writePackage(ROOT, resolve(values.files), { isChecked: true });
+    await writePackage(ROOT, resolve(values.files), { contents, isChecked: true });
     return 0;
   }
   const out = resolve(process.env["INIT_CWD"] ?? ROOT, values.out ?? join(ROOT, ".build/package"));
-  process.stdout.write(`${await pack(out)}\n`);
+  process.stdout.write(`${await writePacked(ROOT, out, { contents })}\n`);
   return 0;
-}
-
-/** Adds one file to `out` and leaves the rest of that folder alone. */
-async function pack(out: string): Promise<string> {
-  const scratch = await mkdtemp(join(tmpdir(), "oaas-package-"));
-  try {
-    await writePackage(ROOT, scratch);
-    await mkdir(out, { recursive: true });
-    const { stdout } = await run("npm", ["pack", "--silent", "--pack-destination", out], {
-      cwd: scratch,
-    });
-    return join(out, stdout.trim());
-  } finally {
-    await rm(scratch, { recursive: true, force: true });
-  }
 }
 
 try {

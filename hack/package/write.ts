@@ -1,27 +1,20 @@
-// Writes a built package into a folder, with the files that are copied unchanged.
+// Writes a built package into a folder or a packed file, with the files that are copied unchanged.
 
-import { cp, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
+import { cp, glob, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
 import { PACKAGED_APPLICATION } from "#cli/console/application.ts";
 
 import { buildPackage, PackageError, type BuildOptions, type RootManifest } from "./build.ts";
 import { builtConsole } from "./console/cache.ts";
+import { packFolder } from "./pack.ts";
 
-/** The command `oaas` checks oaas.yaml against this CRD. */
-const PACKAGE_CRD = "crds/opackages.oaas.io.yaml";
-const COPIED = {
-  "README.md": "hack/package/front-page.md",
-  LICENSE: "LICENSE",
-  [PACKAGE_CRD]: PACKAGE_CRD,
-} as const;
-const STARTERS = "bin";
-
-/** Writes the package of the repository in `root` into an empty folder. Throws PackageError. */
+/** Writes a package of the repository in `root` into an empty folder. Throws PackageError. */
 export async function writePackage(
   root: string,
   folder: string,
-  options: BuildOptions = {},
+  options: BuildOptions,
 ): Promise<void> {
   await mkdir(folder, { recursive: true });
   if ((await readdir(folder)).length > 0) {
@@ -30,15 +23,31 @@ export async function writePackage(
   // The JSON is our own package.json, so the cast is safe.
   const manifest = JSON.parse(await readFile(join(root, "package.json"), "utf8")) as RootManifest;
   const { files } = await buildPackage(root, manifest, options);
-  const starters = (await readdir(join(root, STARTERS))).map((name) => `${STARTERS}/${name}`);
-  const copied = [...Object.entries(COPIED), ...starters.map((path) => [path, path] as const)];
-  const copies = copied.map(
-    async ([to, from]) => [to, await readFile(join(root, from), "utf8")] as const,
-  );
-  for (const [path, text] of [...files, ...(await Promise.all(copies))]) {
+  for (const [path, text] of files) {
     await mkdir(dirname(join(folder, path)), { recursive: true });
-    const mode = path.startsWith(`${STARTERS}/`) ? 0o755 : 0o644;
-    await writeFile(join(folder, path), text, { mode });
+    await writeFile(join(folder, path), text);
   }
+  const { commands, copied, frontPage, hasConsole } = options.contents;
+  const starters = [...commands, "start", "node"].map((name) => `bin/${name}.mjs`);
+  for await (const path of glob(["LICENSE", ...starters, ...copied], { cwd: root })) {
+    await cp(join(root, path), join(folder, path), { recursive: true });
+  }
+  await cp(join(root, frontPage), join(folder, "README.md"));
+  if (!hasConsole) return;
   await cp(await builtConsole(root), join(folder, PACKAGED_APPLICATION), { recursive: true });
+}
+
+/** Adds a packed package to `out`, leaves the rest of that folder alone, and returns its path. */
+export async function writePacked(
+  root: string,
+  out: string,
+  options: BuildOptions,
+): Promise<string> {
+  const scratch = await mkdtemp(join(tmpdir(), "oaas-package-"));
+  try {
+    await writePackage(root, scratch, options);
+    return await packFolder(scratch, out);
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+  }
 }

@@ -1,7 +1,10 @@
-// Tests an operator that is killed, absent or replaced. The idle operator is tested in
-// ost-target.test.ts.
+// Tests our operator while it is killed, absent or replaced, and a user's operator that is built
+// along the tutorial. The idle operator is tested in ost-target.test.ts.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
+import { BLOCKS, blocksOfSteps, Tutorial } from "#test/support/operator-tutorial.ts";
+
+import { loadProjectImage } from "./support/dockerfile-image.ts";
 import { eventually, waitCondition } from "./support/kube.ts";
 import { classOf, packageYaml } from "./support/package.ts";
 import { openWorld, type World } from "./support/world.ts";
@@ -68,4 +71,62 @@ describe("while the operator is away", () => {
     });
     await scaleOperator(2);
   }, 480_000);
+});
+
+describe("the tutorial's operator", () => {
+  let tutorial: Tutorial;
+
+  beforeAll(async () => {
+    tutorial = await Tutorial.open(world.cluster);
+    // A run that has failed may have left its installation on the shared cluster.
+    const clean = `helm uninstall scheduler --namespace scheduler --ignore-not-found
+      kubectl delete namespace reports scheduler --ignore-not-found`;
+    await tutorial.shell(clean, tutorial.home);
+  }, 420_000);
+
+  afterAll(() => tutorial.close());
+
+  it(
+    "is written and tested with only the package",
+    () => tutorial.follow(blocksOfSteps(1, 8)),
+    600_000,
+  );
+
+  it("is installed by its chart", async () => {
+    for (const block of blocksOfSteps(9, 9)) {
+      if (!block.text.startsWith("docker build")) await tutorial.follow([block]);
+      else tutorial.env["IMAGE"] = await loadProjectImage(world.cluster, tutorial);
+    }
+  }, 600_000);
+
+  it("converts, refuses a bad object, serves Namespaces and cleans up the calendar", async () => {
+    // The nodes pull no images, and the operator's has busybox too.
+    const blocks = blocksOfSteps(10, 10).map((block) => ({
+      ...block,
+      text: block.text.replace(/busybox:[\d.]+/, tutorial.env["IMAGE"] ?? ""),
+    }));
+    await tutorial.follow(blocks);
+  }, 420_000);
+
+  it("runs an edited template, prunes its history and records Events", async () => {
+    const reports = world.kube.in("reports");
+    await tutorial.shell(
+      "sed 's/date/uname/' samples/scheduled-job.yaml | kubectl -n reports apply -f -",
+    );
+    await eventually("only Jobs of the new template", 120_000, async () => {
+      const jobs = await reports.list("jobs");
+      const areNew = jobs.every(({ spec }) => JSON.stringify(spec).includes("uname"));
+      return jobs.length > 0 && areNew ? true : undefined;
+    });
+    expect(await tutorial.shell("kubectl -n reports events")).toContain("RunStarted");
+  }, 180_000);
+
+  it("has lacked no right, and is removed", async () => {
+    const log = await tutorial.shell(
+      "kubectl -n scheduler logs deployment/scheduler --all-pods --tail=-1",
+    );
+    expect(log).toContain('"level":"info"');
+    expect(log).not.toMatch(/forbidden|"level":"error"/i);
+    await tutorial.follow(BLOCKS.filter(({ section }) => section === "Remove it"));
+  }, 180_000);
 });

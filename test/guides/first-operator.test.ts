@@ -1,187 +1,135 @@
-// Follows docs/guides/first-operator.md as a new user would, with the page's files and commands and
-// a real kube-apiserver. Only the `setup` blocks are replaced: the clone is this one, and npm's
-// links are made without a registry (npm makes one link per dependency, and does not change the
-// clone).
+// Tests the framework's package, the scaffold, and the tutorial up to its tests. The steps that need
+// nodes are in test/e2e/operator.test.ts.
 
-import { execFile, spawn, type ChildProcess } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
-import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { delimiter, dirname, join } from "node:path";
+import { mkdir, readdir, readFile, stat, writeFile } from "node:fs/promises";
+import { join, relative } from "node:path";
+import { text } from "node:stream/consumers";
 
-import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 
 import { openControlPlane, type Cluster } from "#hack/cluster/index.ts";
+import { blocksOfSteps, Tutorial } from "#test/support/operator-tutorial.ts";
 
-import { filesOf, normalized, readBlocks, stepsOf, type Step } from "#hack/operator/guide.ts";
+jest.setTimeout(300_000);
 
 const ROOT = join(import.meta.dirname, "..", "..");
-const BLOCKS = readBlocks(readFileSync(join(ROOT, "docs/guides/first-operator.md"), "utf8"));
-const STEPS = stepsOf(BLOCKS);
-const DEPENDENCIES = ["oaas-operator", "@types/node", "esbuild", "typescript"];
-/** Programs of dependencies that the guide calls. */
-const PROGRAMS = { tsc: "typescript/bin/tsc", esbuild: "esbuild/bin/esbuild" };
-/** If its input is a socket and SHLVL is unset, bash assumes a remote shell and reads rc files. */
-const BASH = ["--norc"];
+const INSTALLED_BYTES_MAX = 50_000_000;
 
-let folder: string;
-let cluster: Promise<Cluster>;
-let operator: ChildProcess | undefined;
-let log = "";
+let cluster: Cluster;
+let tutorial: Tutorial;
 
 beforeAll(async () => {
-  cluster = openControlPlane("guide");
-  const base = await mkdtemp(join(tmpdir(), "first-operator-"));
-  folder = join(base, "my-operator");
-  await symlink(ROOT, join(base, "oaas-operator"));
-  await link(folder);
-  for (const [name, text] of filesOf(BLOCKS)) await writeFile(join(folder, name), text);
+  cluster = await openControlPlane("guide");
+  tutorial = await Tutorial.open(cluster);
 });
 
 afterAll(async () => {
-  operator?.kill("SIGKILL");
-  await (await cluster).down();
-  await rm(dirname(folder), { recursive: true });
+  await cluster.down();
+  await tutorial.close();
 });
 
-/** Creates the links that `npm install` would create. */
-async function link(into: string): Promise<void> {
-  const modules = join(into, "node_modules");
-  await mkdir(join(modules, ".bin"), { recursive: true });
-  await mkdir(join(modules, "@types"));
-  for (const name of DEPENDENCIES) {
-    const clone = join(dirname(into), name);
-    const target = name === "oaas-operator" ? clone : join(ROOT, "node_modules", name);
-    await symlink(target, join(modules, name));
-  }
-  for (const [name, path] of Object.entries(PROGRAMS)) {
-    await symlink(join("..", path), join(modules, ".bin", name));
-  }
+async function filesIn(folder: string): Promise<readonly string[]> {
+  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+  return entries.filter((one) => one.isFile()).map((one) => join(one.parentPath, one.name));
 }
 
-/** Returns the environment in which the commands of a block run. */
-async function environment(): Promise<NodeJS.ProcessEnv> {
-  const { kubeconfigPath, kubectlCommand } = await cluster;
-  const [kubectl = "kubectl"] = kubectlCommand;
-  const path = [dirname(process.execPath), dirname(kubectl), process.env["PATH"] ?? ""];
-  const { NODE_OPTIONS: _options, ...env } = process.env;
-  return { ...env, PATH: path.join(delimiter), KUBECONFIG: kubeconfigPath, NODE_NO_WARNINGS: "1" };
+async function replaceIn(path: string, before: string, after: string): Promise<void> {
+  const source = await readFile(path, "utf8");
+  expect(source).toContain(before);
+  await writeFile(path, source.replace(before, after));
 }
 
-interface Ran {
-  readonly code: number;
-  readonly stdout: string;
-  readonly stderr: string;
-}
+describe("the framework's package", () => {
+  let folder: string;
 
-async function shell(text: string, cwd = folder): Promise<Ran> {
-  const env = await environment();
-  return new Promise((resolve) => {
-    const args = [...BASH, "-euo", "pipefail", "-c", text];
-    execFile("bash", args, { cwd, env, timeout: 120_000 }, (error, stdout, stderr) => {
-      resolve({ code: error === null ? 0 : Number(error.code ?? -1), stdout, stderr });
-    });
-  });
-}
-
-/** Starts a command in the background, and stops the previous one first. */
-async function startInBackground(text: string): Promise<void> {
-  await stopInBackground();
-  // With `exec`, signals reach the program and not a shell around it.
-  const args = [...BASH, "-c", `exec ${text}`];
-  const child = spawn("bash", args, { cwd: folder, env: await environment() });
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.on("data", (chunk: Buffer) => (log += chunk.toString("utf8")));
-  }
-  operator = child;
-}
-
-/** Stops the operator as Ctrl-C does. It must exit cleanly and must have had no error. */
-async function stopInBackground(): Promise<void> {
-  if (operator === undefined) return;
-  const ended = once(operator, "exit");
-  operator.kill("SIGINT");
-  expect(await ended).toEqual([0, null]);
-  operator = undefined;
-  const lines = log.trim().split("\n");
-  expect(lines.filter((line) => /"level":"(warn|error)"/.test(line))).toEqual([]);
-  expect(lines.at(-1)).toContain("manager stopped");
-}
-
-/** Runs a block according to its marker, and compares the output with the guide. */
-async function follow({ block, prints }: Step): Promise<void> {
-  if (block.info === "background") {
-    await startInBackground(block.text);
-    return;
-  }
-  const ran = await shell(block.text);
-  const isMeantToFail = block.info === "fails";
-  const said = `${ran.stdout}${ran.stderr}\noperator:\n${log}`;
-  if ((ran.code !== 0) !== isMeantToFail) throw new Error(`exit code ${ran.code}\n${said}`);
-  if (prints === undefined) return;
-  const printed = normalized(isMeantToFail ? ran.stderr : ran.stdout);
-  const want = normalized(prints);
-  expect(printed.slice(-want.length)).toBe(want);
-}
-
-describe("what is done in another way here", () => {
-  it("is what the guide calls setup, and no more", () => {
-    const setup = STEPS.filter(({ block }) => block.info === "setup").map(({ block }) => {
-      return block.text.split("\n").filter((line) => line !== "");
-    });
-    expect(setup).toEqual([
-      ["npm --prefix oaas-operator run help", "mkdir my-operator && cd my-operator"],
-      ["npm install"],
-      [
-        "npm --prefix ../oaas-operator run cluster -- up --control-plane-only --controller-manager",
-        "export KUBECONFIG=...  # the path that it prints",
-      ],
-    ]);
+  beforeAll(async () => {
+    folder = join(tutorial.home, "alone");
+    await mkdir(folder);
+    await tutorial.shell('npm init --yes; npm install "oaas-operator@file:$PACKAGE"', folder);
   });
 
-  it("links the dependencies that the guide names", () => {
-    const manifest = JSON.parse(filesOf(BLOCKS).get("package.json") ?? "") as {
-      readonly dependencies: object;
-      readonly devDependencies: object;
-    };
-    const named = [manifest.dependencies, manifest.devDependencies].flatMap(Object.keys);
-    expect(named.sort()).toEqual([...DEPENDENCIES].sort());
+  it("installs in 50 MB, without the data plane, native code or scripts", async () => {
+    const files = await filesIn(join(folder, "node_modules"));
+    let bytes = 0;
+    for (const file of files) bytes += (await stat(file)).size;
+    console.log(`installed: ${(bytes / 1e6).toFixed(1)} MB in ${files.length} files`);
+    expect(bytes).toBeLessThan(INSTALLED_BYTES_MAX);
+    expect(files.filter((file) => /\.node$|\/workloads\/|\/client-node\//.test(file))).toEqual([]);
+    const lock = await readFile(join(folder, "package-lock.json"), "utf8");
+    expect(lock).not.toMatch(/"(hasInstallScript|cpu)":/);
+  });
+
+  it("makes types from a CRD", async () => {
+    const crd = join(ROOT, "crds/issuers.oaas.io.yaml");
+    const command = `npx --no -- oaas-operator-crd --import "${crd}" --out types; cat types/*`;
+    expect(await tutorial.shell(command, folder)).toContain("export interface Issuer");
   });
 });
 
-describe("the guide", () => {
-  const steps = STEPS.filter(({ block }) => block.info !== "setup");
+describe("the tutorial", () => {
+  it("leads to an operator whose tests pass", () => tutorial.follow(blocksOfSteps(1, 8)));
 
-  it.each(steps.map((step) => ({ step, name: `${step.block.section}, line ${step.block.line}` })))(
-    "$name",
-    ({ step }) => follow(step),
-  );
-
-  it("is right that the simulation sees a status that differs each time", async () => {
-    const controller = filesOf(BLOCKS).get("controller.ts") ?? "";
-    const mistake = controller.replace('"the text is served"', "`served at ${Date.now()}`");
-    expect(mistake).not.toBe(controller);
-    await writeFile(join(folder, "controller.ts"), mistake);
-    const { code, stdout } = await shell("node --test simulation.test.ts");
-    expect(code).not.toBe(0);
-    expect(stdout).toContain("no-write-without-difference");
+  it("yields the files of the example", async () => {
+    await tutorial.follow(blocksOfSteps(9, 10).filter(({ language }) => language !== "sh"));
+    const example = join(ROOT, "examples/scheduler");
+    for (const file of (await filesIn(example)).filter((path) => /\.(ts|yaml)$/.test(path))) {
+      const written = await readFile(join(tutorial.project, relative(example, file)), "utf8");
+      expect(written).toBe(await readFile(file, "utf8"));
+    }
   });
 
-  it("ends with an operator that stops in good order", async () => {
-    expect(operator).toBeDefined();
-    await stopInBackground();
+  it("is right that the simulation finds a status that differs each time", async () => {
+    const path = join(tutorial.project, "src/scheduled-job/controller.ts");
+    await replaceIn(path, '"runs are scheduled"', "`checked at ${Date.now()}`");
+    const command = "node --test --test-name-pattern='seed 1$' src/scheduled-job/*.test.ts";
+    await expect(tutorial.shell(command)).rejects.toThrow("no-write-without-difference");
+  });
+
+  it("gets no manifests for a second version without its conversion", async () => {
+    await replaceIn(join(tutorial.project, "src/webhooks.ts"), ", conversion]", "]");
+    await expect(tutorial.shell("npm run manifests")).rejects.toThrow("add a defineConversion");
   });
 });
 
-describe("the command that writes the guide's files for another kind", () => {
-  it("writes some that compile and pass their unit tests", async () => {
-    const other = join(dirname(folder), "site-operator");
-    const made = await shell(`node ${join(ROOT, "hack/operator/main.ts")} init Site ${other}`);
-    expect(made).toMatchObject({ code: 0, stderr: "" });
-    await link(other);
-    expect(
-      await shell("node_modules/.bin/tsc && node --test controller.test.ts", other),
-    ).toMatchObject({ code: 0 });
+describe("a project that is made in a clone", () => {
+  let folder: string;
+  const shell = (commands: string): Promise<string> => tutorial.shell(commands, folder);
+
+  beforeAll(async () => {
+    folder = join(tutorial.home, "sites");
+    await tutorial.shell(`npm --prefix "${ROOT}" run operator -- init Site sites`, tutorial.home);
+    await replaceIn(join(folder, "src/site/v1.ts"), "The text to keep.", "Keeps {{ .Braces }}.");
+    await shell("npm install; npm run add -- Action --group other.example.com");
+  });
+
+  it("passes its tests with a second kind", async () => {
+    expect(await shell("npm test")).toMatch(/^ℹ pass 40$/m);
+  });
+
+  it("has a chart that keeps descriptions and the namespace as text", async () => {
+    const rendered = await shell("helm template chart --namespace 123 --set image=sites");
+    expect(rendered).toContain("Keeps {{ .Braces }}.");
+    expect(new Set(rendered.match(/namespace: .*/g))).toEqual(new Set(['namespace: "123"']));
+  });
+
+  it("runs outside a pod, and stops in good order", async () => {
+    await shell("kubectl apply --server-side -f chart/generated/crds");
+    await shell(
+      "kubectl wait -f chart/generated/crds --for=jsonpath='{.status.acceptedNames.singular}'",
+    );
+    const flags = ["--kubeconfig", cluster.kubeconfigPath, "--health-listen", "127.0.0.1:0"];
+    const options = { cwd: folder, env: tutorial.env };
+    const operator = spawn(process.execPath, ["src/main.ts", ...flags], options);
+    const [ended, log] = [once(operator, "exit"), text(operator.stdout)];
+    try {
+      await shell("kubectl apply -f samples; kubectl wait -f samples --for=condition=Ready");
+    } finally {
+      operator.kill("SIGINT");
+    }
+    expect(await ended).toEqual([0, null]);
+    expect(await log).toContain("manager stopped");
+    expect(await log).not.toMatch(/"level":"(warn|error)"/);
   });
 });

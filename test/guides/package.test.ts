@@ -1,16 +1,16 @@
-// Tests the framework's npm package as a user without a clone gets it: the packed file, in a
+// Tests the platform's npm package as a user without a clone gets it: the packed file, in a
 // project whose compiler also checks our declarations, and as each package manager installs it.
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import { filesOf, readBlocks, stepsOf } from "#hack/operator/guide.ts";
+import { readBlocks, stepsOf } from "#hack/operator/guide.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { installPackage } from "#test/support/installed-package.ts";
 import { providePackageManagers } from "#test/support/package-managers.ts";
@@ -29,14 +29,12 @@ beforeAll(async () => {
   await mkdir(join(folder, "files"));
   await writeFile(join(folder, "files/notes.txt"), "mine");
   packed = await installPackage(folder, "oaas-operator");
-  // The compiler checks the declarations of this entry with the guide's files.
+  // The compiler checks the declarations of this entry with the operator's files.
   await writeFile(join(folder, "functions.ts"), 'export * from "oaas-operator/functions";\n');
-  const guide = await readFile(join(ROOT, "docs/guides/first-operator.md"), "utf8");
-  for (const [name, text] of filesOf(readBlocks(guide))) {
-    await writeFile(
-      join(folder, name),
-      text.replace('"skipLibCheck": true', '"declaration": true'),
-    );
+  // An operator that was written for release 0.2.0 must keep working.
+  const released = join(ROOT, "test/guides/testdata/released-operator");
+  for (const name of await readdir(released)) {
+    await cp(join(released, name), join(folder, name.replace(/\.txt$/, "")));
   }
 });
 
@@ -80,7 +78,7 @@ describe("the package", () => {
     expect(await node(join(ROOT, "node_modules/typescript/bin/tsc"))).toBe("");
   });
 
-  it("runs the guide's unit test, and one seed of its simulation", async () => {
+  it("runs a released operator's unit test, and one seed of its simulation", async () => {
     const told = await node("--test", "controller.test.ts");
     expect(told).toMatch(/^ℹ pass [1-9]/m);
     expect(told).toMatch(/^ℹ fail 0$/m);

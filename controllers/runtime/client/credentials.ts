@@ -192,7 +192,10 @@ async function readInCluster(config: InClusterConfig): Promise<Access> {
 
 /** Reads a kubeconfig with client-node, which supports the retired auth providers. */
 async function readByClientNode(config: KubeconfigFile): Promise<Access> {
-  const { KubeConfig } = await import("@kubernetes/client-node");
+  const { KubeConfig } = await import("@kubernetes/client-node").catch((cause: unknown) => {
+    const remedy = "use an exec plugin, or run: npm install @kubernetes/client-node";
+    throw new Error(`${config.path}: auth-provider needs client-node; ${remedy}`, { cause });
+  });
   const kubeconfig = new KubeConfig();
   kubeconfig.loadFromFile(config.path);
   if (config.context !== undefined) kubeconfig.setCurrentContext(config.context);

@@ -84,7 +84,7 @@ export const SHORT_E2E: readonly E2eSuite[] = [
   { name: "raft", minutes: 1.5, images: DATA, about: GRID },
   { name: "mst", minutes: 0.5, images: DATA, isNamespaced: true, about: GRID },
   { name: "drift", minutes: 0.5, images: FUNCTIONS, isNamespaced: true, about: OPERATOR },
-  { name: "operator", minutes: 0.5, images: FUNCTIONS, about: OPERATOR },
+  { name: "operator", minutes: 3, images: FUNCTIONS, about: [...OPERATOR, "hack/operator"] },
   { name: "trouble", minutes: 0.5, images: FUNCTIONS, isNamespaced: true, about: OPERATOR },
 ];
 

@@ -32,11 +32,6 @@ export const COMPUTED_USES: Readonly<Record<string, readonly string[]>> = {
   "test/integration/images/push.test.ts": PROGRAMS,
   "test/integration/test-platform/platform.test.ts": ["cli/embedded", "crds"],
   "hack/scripts/embedded/launch.ts": ["examples/shop"],
-  "test/guides/first-operator.test.ts": [
-    "controllers/runtime",
-    "controllers/runtime/testing/index.ts",
-    "hack/gen/crd-main.ts",
-  ],
   "test/integration/volumes/claims.test.ts": ["config", "crds"],
   "test/e2e/support/model/probe-image.ts": ["test/e2e/support/model/probe"],
   "test/e2e/support/sites/scenario.ts": ["docs/runbooks/lost-hub.md", "docs/runbooks/lost-site.md"],

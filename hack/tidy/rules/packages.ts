@@ -52,7 +52,8 @@ function refusalOf(path: string, fact: ImportFact, manifest: PackageManifest): s
   if (pure && !PURE_PACKAGES.includes(name)) return `package ${name} in a pure layer`;
   if (name in manifest.dependencies) return undefined;
   const isExample = path.startsWith("examples/");
-  if (isExample && (name === "oaas" || name in manifest.devDependencies)) return undefined;
+  if (isExample && (["oaas", "oaas-operator"].includes(name) || name in manifest.devDependencies))
+    return undefined;
   if (!(name in manifest.devDependencies)) return `package ${name} is not in package.json`;
   // The browser gets a bundle, so its packages are needed only for the build.
   if (fact.isTypeOnly || isBrowser || placeOf(path)?.layer === "6 tools") return undefined;

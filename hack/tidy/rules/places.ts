@@ -19,7 +19,7 @@ const KEBAB_CASE = /^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z0-9]+)*$/;
 const SUITES = ["bench", "conformance", "e2e", "guides", "integration", "simulation", "support"];
 const TESTED_FOLDERS = [
   ...["api", "cli", "config", "console", "controllers", "hack", "operators", "workloads"],
-  // Run by test/guides/examples/projects.test.ts.
+  // Run by test/guides/examples/projects.test.ts and test/guides/first-operator.test.ts.
   "examples",
   ...SUITES.map((name) => `test/${name}`),
 ];

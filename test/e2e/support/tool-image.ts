@@ -2,7 +2,7 @@
 // distribution around them.
 import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { basename, join, relative } from "node:path";
 
 import type { Cluster } from "#hack/cluster/index.ts";
 import { check } from "#hack/cluster/run.ts";
@@ -26,6 +26,12 @@ export interface ToolImage {
   readonly folders?: readonly string[];
   /** Files for `/app`. The checkout may lie below `/tmp`, which a pod's own folder hides. */
   readonly appFiles?: readonly string[];
+  /** A folder whose contents go to `/app`. */
+  readonly appFolder?: string;
+  /** The targets of symbolic links, by their path without the leading slash. */
+  readonly links?: Readonly<Record<string, string>>;
+  /** The user of a container that names none. */
+  readonly user?: string;
   /** The command of a container that names none. */
   readonly entrypoint?: readonly string[];
 }
@@ -38,8 +44,7 @@ export async function loadToolImage(cluster: Cluster, image: ToolImage): Promise
     for (const library of parseLdd(stdout)) files.add(library);
   }
   for (const folder of image.folders ?? []) {
-    const inside = await readdir(folder, { recursive: true, withFileTypes: true });
-    for (const one of inside) if (one.isFile()) files.add(join(one.parentPath, one.name));
+    for (const file of await filesBelow(folder)) files.add(file);
   }
   const entries = await Promise.all([
     ...[...files].map((file) => fileEntry(file)),
@@ -48,6 +53,12 @@ export async function loadToolImage(cluster: Cluster, image: ToolImage): Promise
   const { stdout } = await check(hostRunner, [BUSYBOX, "--list"]);
   const layer = await packLayer([
     ...entries,
+    ...(image.appFolder === undefined ? [] : await appEntries(image.appFolder)),
+    ...Object.entries(image.links ?? {}).map(([path, target]): LayerEntry => ({
+      kind: "link",
+      path,
+      target,
+    })),
     ...stdout.trim().split("\n").map(appletEntry),
     { kind: "file", path: "etc/passwd", mode: 0o644, data: Buffer.from(PASSWD) },
     { kind: "folder", path: "tmp", mode: 0o1777 },
@@ -63,6 +74,19 @@ export async function loadToolImage(cluster: Cluster, image: ToolImage): Promise
   return reference;
 }
 
+async function filesBelow(folder: string): Promise<readonly string[]> {
+  const inside = await readdir(folder, { recursive: true, withFileTypes: true });
+  return inside.filter((one) => one.isFile()).map((one) => join(one.parentPath, one.name));
+}
+
+async function appEntries(folder: string): Promise<readonly LayerEntry[]> {
+  const entries: LayerEntry[] = [];
+  for (const file of await filesBelow(folder)) {
+    entries.push(await fileEntry(file, join("/app", relative(folder, file))));
+  }
+  return entries;
+}
+
 async function fileEntry(source: string, path = source): Promise<LayerEntry> {
   return { kind: "file", path: path.slice(1), mode: 0o755, data: await readFile(source) };
 }
@@ -76,13 +100,13 @@ async function archiveOf(
   reference: string,
   layer: Buffer,
   digest: string,
-  { entrypoint }: ToolImage,
+  { entrypoint, user }: ToolImage,
 ): Promise<Buffer> {
   const config = Buffer.from(
     JSON.stringify({
       architecture: process.arch === "arm64" ? "arm64" : "amd64",
       os: "linux",
-      config: { Env: ["PATH=/bin:/usr/bin"], Entrypoint: entrypoint },
+      config: { Env: ["PATH=/bin:/usr/bin"], Entrypoint: entrypoint, User: user },
       rootfs: { type: "layers", diff_ids: [digest] },
     }),
   );

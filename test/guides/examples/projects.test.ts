@@ -1,6 +1,6 @@
-// Tests every folder of examples/ as a reader gets it, with the built package installed.
+// Tests every application in examples/ as a reader gets it, with the built package installed.
 import { execFile } from "node:child_process";
-import { readdirSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { readFile, rm } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
@@ -18,7 +18,7 @@ import { copySources, EXAMPLES } from "./project.ts";
 jest.setTimeout(240_000);
 
 const NAMES = readdirSync(EXAMPLES, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory())
+  .filter((entry) => existsSync(join(EXAMPLES, entry.name, "oaas.yaml")))
   .map(({ name }) => name);
 
 type Versions = Readonly<Record<string, string>>;

@@ -1,0 +1,7 @@
+import type { Webhook } from "oaas-operator/runtime/webhooks";
+
+import { admission } from "./scheduled-job/admission.ts";
+import { conversion } from "./scheduled-job/conversion.ts";
+
+/** The operator's admission and conversion webhooks. */
+export const webhooks: readonly Webhook[] = [admission, conversion];
