@@ -43,7 +43,7 @@ jobs:
         uses: actions/cache@v4
         with:
           path: ${{ env.OAAS_CACHE_DIR }}/bin
-          key: programs-${{ hashFiles('hack/cluster/versions.ts', 'hack/cluster/build/**') }}
+          key: programs-${{ hashFiles('hack/cluster/versions.ts', 'hack/cluster/build/**', 'controllers/runtime/testing/api-server/releases.ts') }}
       - name: Restore the record of passes
         id: record
         uses: actions/cache/restore@v4

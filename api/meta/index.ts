@@ -1,5 +1,7 @@
 // Public exports of the definitions that all kinds share: condition types and reasons, names, child
 // names, and Kubernetes' own types.
+
+/** The types of conditions, such as Ready. */
 export * as conditions from "./conditions.ts";
 export {
   childName,

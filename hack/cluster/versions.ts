@@ -1,9 +1,9 @@
 // Every version that the cluster harness builds or expects, in one place. A change here creates a
 // new cache folder, so the old programs stay usable for a checkout of the older commit.
+import { KUBERNETES_DEFAULT } from "#controllers/runtime/testing/api-server/releases.ts";
 import { ClusterError } from "./run.ts";
 
-/** Every source of ready-built programs has this release of Kubernetes. */
-const KUBERNETES_DEFAULT = "v1.34.3";
+export { ETCD_VERSION } from "#controllers/runtime/testing/api-server/releases.ts";
 
 /** Kubernetes; the staging modules `k8s.io/X` follow as v0.MINOR.PATCH. */
 export const KUBERNETES_VERSION = parseKubernetesVersion(process.env["OAAS_KUBERNETES_VERSION"]);
@@ -17,9 +17,6 @@ export function parseKubernetesVersion(text: string | undefined): string {
     `OAAS_KUBERNETES_VERSION is "${text}"; name a whole release, such as ${KUBERNETES_DEFAULT}`,
   );
 }
-
-/** etcd server; the 3.6 line is the first with everything "consistent list from cache" needs. */
-export const ETCD_VERSION = "v3.6.16";
 
 /** The version of CoreDNS. A local build has only the plugins that a cluster's DNS uses. */
 export const COREDNS_VERSION = "v1.14.7";

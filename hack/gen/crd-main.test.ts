@@ -5,6 +5,8 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
+import { expectGolden } from "#test/support/golden.ts";
+
 import { crdCommand } from "./crd-main.ts";
 
 const rows = join(import.meta.dirname, "crd", "testdata", "rows");
@@ -28,6 +30,38 @@ describe("npm run crd", () => {
     writeFileSync(file, "other\n");
     const told = await crdCommand([...args, "--check"]);
     expect(told).toMatchObject({ code: 1, out: expect.stringContaining("line 1:\n- other") });
+  });
+
+  it("joins versions from files that import each other, also with CRLF and a BOM", async () => {
+    const [first, second] = [join(out, "first.ts"), join(out, "second.ts")];
+    const text = readFileSync(join(rows, "conversion-by-webhook.ts"), "utf8");
+    writeFileSync(first, `\uFEFF${text.replaceAll("\n", "\r\n")}`);
+    writeFileSync(second, 'export type * from "./first.ts";');
+    const args = ["--types", first, second, "--out", out, "--conversion-service"];
+    expect((await crdCommand([...args, "operator"])).out).toContain("write NAMESPACE/NAME");
+    expect(await crdCommand([...args, "system/operator"])).toMatchObject({ code: 0 });
+    expect(readFileSync(join(out, "conversionbywebhooks.rows.example.com.yaml"), "utf8")).toContain(
+      readFileSync(join(rows, "conversion-by-webhook.options.yaml"), "utf8"),
+    );
+  });
+
+  it("makes types of the served versions of a foreign CRD", async () => {
+    const file = join(out, "k8shttproutes.example.com.v1.ts");
+    const told = await crdCommand(["--import", join(rows, "../foreign.yaml"), "--out", out]);
+    expect(told).toEqual({ code: 0, out: `wrote ${file}\n` });
+    expectGolden(readFileSync(file, "utf8"), join(rows, "../foreign.ts"));
+  });
+
+  it.each([
+    ["plural: k8shttproutes", "plural: a/b", 'spec.names.plural is "a/b"'],
+    ["k8s.io/v1", "k8s.io/v1beta1", "apiVersion is"],
+    ["served: false", "served: true", "v1alpha1 has no schema"],
+    ["CustomResourceDefinition", "Other", "has no CustomResourceDefinition"],
+  ])("refuses to import a CRD in which %s is %s", async (right, wrong, problem) => {
+    const file = join(out, "wrong.yaml");
+    writeFileSync(file, readFileSync(join(rows, "../foreign.yaml"), "utf8").replace(right, wrong));
+    const told = await crdCommand(["--import", file, "--out", out]);
+    expect(told).toEqual({ code: 1, out: expect.stringContaining(problem) });
   });
 
   it("compiles under a tsconfig of somebody else", async () => {

@@ -6,9 +6,8 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { basename, join, relative, resolve } from "node:path";
 import { parseArgs, promisify } from "node:util";
 
-import { parseAllDocuments } from "yaml";
-
 import { errorMessage } from "#api/base/index.ts";
+import { parseCrds } from "#controllers/runtime/testing/api-server/crd-files.ts";
 
 import { compareCrds, removedCrd } from "./crd/compare.ts";
 import { compileCrds } from "./crd/compile.ts";
@@ -22,6 +21,7 @@ import { yamlText } from "./yaml-text.ts";
 const HELP = `usage, with CRD for "npm run crd --" in a clone
 or "npx --no -- oaas-operator-crd" elsewhere:
 CRD --types FILE.ts... --out DIR [--check]
+CRD --import FILE.yaml --out DIR [--check]
 CRD --lint FILE.yaml...
 CRD --compare OLD.yaml NEW.yaml
 CRD --against GIT-REF [FILE.yaml...]
@@ -40,6 +40,8 @@ docs/guides/crd-compiler.md has the tags and what is refused.
   --description-max N   cuts descriptions to N characters
   --conversion-service NAMESPACE/NAME  the operator's Service, for conversion: "Webhook"
 
+  --import FILE.yaml    makes types and kinds of another project's CRDs; again for more. Writes
+                        one file per served version, <plural>.<group>.<version>.ts
   --lint                holds any CRD to the API server's rules of structural schemas
   --compare             what breaks between two files
   --against REF         what breaks between files of a git revision and the work tree; crds/ if no
@@ -65,13 +67,15 @@ export async function crdCommand(args: readonly string[]): Promise<Told> {
     return { code: 2, out: `${errorMessage(cause)}\n\n${HELP}` };
   }
   const { values, positionals } = parsed;
-  const modes = [values.types, values.lint, values.compare, values.against].filter(
+  const modes = [values.types, values.import, values.lint, values.compare, values.against].filter(
     (mode) => mode !== undefined && mode !== false,
   );
   if (values.help === true) return { code: 0, out: HELP };
   if (modes.length !== 1) return { code: 2, out: HELP };
   try {
-    if (values.types !== undefined) return await compile(values.types, values);
+    if (values.types !== undefined) return await compile([...values.types, ...positionals], values);
+    if (values.import !== undefined)
+      return await importCrds([...values.import, ...positionals], values);
     if (values.against !== undefined) return await against(values.against, positionals);
     if (values.lint === true && positionals.length > 0) return await lint(positionals);
     const [old, now, ...more] = positionals;
@@ -85,6 +89,7 @@ export async function crdCommand(args: readonly string[]): Promise<Told> {
 
 const OPTIONS = {
   types: { type: "string", multiple: true },
+  import: { type: "string", multiple: true },
   tsconfig: { type: "string" },
   out: { type: "string" },
   check: { type: "boolean" },
@@ -131,19 +136,51 @@ async function compile(files: readonly string[], flags: CompileFlags): Promise<T
     ...(max === undefined ? {} : { descriptionMax: Number(max) }),
     ...(service === undefined ? {} : { conversionService: parseService(service) }),
   });
+  const outputs = compiled.map(({ name, document }) => ({
+    name: `${name}.yaml`,
+    text: COMPILED + yamlText(document),
+    note: sizeNote(document),
+  }));
+  return await write(out, outputs, flags);
+}
+
+async function importCrds(files: readonly string[], flags: CompileFlags): Promise<Told> {
+  if (flags.out === undefined) return { code: 2, out: HELP };
+  const { renderModules } = await import("./crd/import.ts");
+  const outputs: Output[] = [];
+  for (const file of files) {
+    try {
+      const crds = [...(await crdFile(file)).values()];
+      if (crds.length === 0) return { code: 1, out: `${file} has no CustomResourceDefinition\n` };
+      outputs.push(...(await Promise.all(crds.map(renderModules))).flat());
+    } catch (cause) {
+      throw new Error(`${file}: ${errorMessage(cause)}`, { cause });
+    }
+  }
+  return await write(flags.out, outputs, flags);
+}
+
+interface Output {
+  readonly name: string;
+  readonly text: string;
+  /** Printed after the file's name when it is written. */
+  readonly note?: string;
+}
+
+/** Writes the files that differ, or with `--check` reports them. */
+async function write(out: string, outputs: readonly Output[], flags: CompileFlags): Promise<Told> {
   const lines: string[] = [];
   if (flags.check !== true) await mkdir(out, { recursive: true });
-  for (const { name, document } of compiled) {
-    const path = join(out, `${name}.yaml`);
-    const text = COMPILED + yamlText(document);
+  for (const { name, text, note = "" } of outputs) {
+    const path = join(out, name);
     const before = await readFile(path, "utf8").catch(() => undefined);
-    if (before === text) continue;
+    if (before?.replaceAll("\r\n", "\n") === text) continue;
     if (flags.check === true) {
       lines.push(`${path}: ${firstDifference(before, text)}`);
       continue;
     }
     await writeFile(path, text);
-    lines.push(`wrote ${path}${sizeNote(document)}`);
+    lines.push(`wrote ${path}${note}`);
   }
   const code = flags.check === true && lines.length > 0 ? 1 : 0;
   return { code, out: lines.map((line) => `${line}\n`).join("") };
@@ -192,19 +229,7 @@ async function crdFile(path: string): Promise<Crds> {
 
 /** The CRDs of a text with one or more documents, by name. */
 export function crdsOf(text: string): Crds {
-  const found = new Map<string, Schema>();
-  for (const document of parseAllDocuments(text)) {
-    const [problem] = document.errors;
-    if (problem !== undefined) throw problem;
-    // The YAML is untyped. Missing parts are read as empty.
-    const value = (document.toJS() ?? {}) as Schema & {
-      readonly kind?: unknown;
-      readonly metadata?: { readonly name?: unknown };
-    };
-    if (value.kind !== "CustomResourceDefinition") continue;
-    found.set(String(value.metadata?.name), value);
-  }
-  return found;
+  return new Map(parseCrds(text).map((crd) => [String(crd.metadata?.name), { ...crd }]));
 }
 
 /** One finding of one CRD. */

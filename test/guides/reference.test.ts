@@ -26,6 +26,8 @@ const OPTIONS: ts.CompilerOptions = {
   typeRoots: [join(ROOT, "node_modules/@types")],
   paths: {
     oaas: [join(ROOT, "workloads/sdk/classes/index.ts")],
+    "oaas-operator/runtime": [join(ROOT, "controllers/runtime/index.ts")],
+    "oaas-operator/runtime/testing": [join(ROOT, "controllers/runtime/testing/index.ts")],
     "oaas/client": [join(ROOT, "workloads/sdk/client/index.ts")],
     "oaas/zenoh": [join(ROOT, "workloads/sdk/zenoh/index.ts")],
     "oaas/testing": [join(ROOT, "cli/test-platform/index.ts")],
@@ -55,7 +57,11 @@ function errorsOf(files: ReadonlyMap<string, string>): readonly string[] {
 it("every example of the reference compiles, and a wrong one does not", () => {
   for (const page of PAGES) expect(examplesOf(page).length).toBeGreaterThanOrEqual(3);
   const wrong = 'import { connect } from "oaas/client";\nconnect({ url: 1 });';
-  const examples = [...PAGES, "docs/reference/testing.md"].flatMap(examplesOf);
+  const examples = [
+    ...PAGES,
+    "docs/reference/testing.md",
+    "docs/reference/runtime-testing.md",
+  ].flatMap(examplesOf);
   const files = new Map(examples).set(join(ROOT, "wrong-example.ts"), wrong);
   expect(errorsOf(files)).toEqual([expect.stringMatching(/wrong-example\.ts.* TS2322: /)]);
 });

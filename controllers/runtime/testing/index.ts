@@ -1,6 +1,7 @@
 // Public exports for tests of operators: a fake API server and clock, and a simulator that runs
 // controllers deterministically from a seed. Only tests may import them. See README.md for an
 // example.
+export { startApiServer, type ApiServerOptions, type TestApiServer } from "./api-server/start.ts";
 export { FakeApiServer, StatusError } from "./fake-api-server.ts";
 export type { FakeApiServerOptions, Fault, LoggedRequest } from "./fake-api-server.ts";
 export { seededRng } from "#api/base/testing/seeded-rng.ts";

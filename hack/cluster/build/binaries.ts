@@ -3,8 +3,8 @@
 // so a folder with the final name is complete even if an earlier attempt crashed.
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
-import { homedir } from "node:os";
 import { join } from "node:path";
+import { cachesFolder } from "#controllers/runtime/testing/api-server/releases.ts";
 import { findInPath } from "../in-path.ts";
 import { withLock } from "../lock.ts";
 import { ClusterError, type CommandRunner, type Say } from "../run.ts";
@@ -14,16 +14,12 @@ import { FIREWALL } from "./firewall.ts";
 import { fetchReadyBuilt, readyBuiltPorts } from "./ready-built.ts";
 import { METRICS_SERVER, RECIPES, type Recipe } from "./sources.ts";
 
+export { cachesFolder };
+
 /** The recipes that every cluster needs, and the optional ones that are requested by name. */
 const ALL: readonly Recipe[] = [...RECIPES, METRICS_SERVER, FIREWALL];
 
 const PROVIDE_DEADLINE_MS = 50 * 60_000;
-
-/** The cache folder that all checkouts share: OAAS_CACHE_DIR, which the bootstrap sets. */
-export function cachesFolder(): string {
-  const { OAAS_CACHE_DIR: own, XDG_CACHE_HOME: xdg } = process.env;
-  return own ?? join(xdg ?? join(homedir(), ".cache"), "oaas-operator");
-}
 
 /** Gives the absolute path of each program by its name. */
 export interface Binaries {

@@ -3,10 +3,11 @@
 import { copyFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessage } from "#api/base/index.ts";
+import { download } from "#controllers/runtime/testing/api-server/download.ts";
+import type { ReleaseFile } from "#controllers/runtime/testing/api-server/releases.ts";
 import { withProgress } from "../progress.ts";
 import { check, ClusterError, tail, type CommandRunner, type Say } from "../run.ts";
-import { download } from "./download.ts";
-import { releaseOf, type Published, type Release, type ReleaseFile } from "./releases.ts";
+import { releaseOf, type Published, type Release } from "./releases.ts";
 
 const VERSION_DEADLINE_MS = 5_000;
 const CONDA_DEADLINE_MS = 180_000;

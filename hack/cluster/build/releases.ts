@@ -1,23 +1,17 @@
 // Lists where the prebuilt programs of a recipe are published: the projects' own release files with
 // their checksums, and packages of conda-forge. This file does no I/O; ready-built.ts fetches them.
 import {
+  etcdFile,
+  kubernetesFile,
+  type ReleaseFile,
+} from "#controllers/runtime/testing/api-server/releases.ts";
+import {
   COREDNS_VERSION,
-  ETCD_VERSION,
   HELM_VERSION,
   KUBERNETES_VERSION,
   PROMETHEUS_VERSION,
 } from "../versions.ts";
 import type { Recipe } from "./sources.ts";
-
-/** One file of a release. */
-export interface ReleaseFile {
-  readonly url: string;
-  /** Text file that has the SHA-256 of `url`'s file, alone or in a line that ends with its name. */
-  readonly checksumUrl: string;
-  /** Path of the program in a .tar.gz; absent if the file is the program itself. */
-  readonly member?: string;
-  readonly program: string;
-}
 
 /** The arguments that print a program's version, and the pattern that a usable version matches. */
 export interface VersionCall {
@@ -113,16 +107,12 @@ function kubernetes(arch: string): Release {
     "kube-proxy",
     "kubectl",
   ];
-  const base = `https://dl.k8s.io/release/${KUBERNETES_VERSION}/bin/linux/${arch}`;
   const version = KUBERNETES_VERSION.slice(1);
   const minor = KUBERNETES_VERSION.split(".").slice(0, 2).join("\\.");
   return {
     programs,
     inPath: { args: ["--version"], matches: new RegExp(`${minor}\\.\\d+`) },
-    files: programs.map((program) => {
-      const url = `${base}/${program}`;
-      return { url, checksumUrl: `${url}.sha256`, program };
-    }),
+    files: programs.map((program) => kubernetesFile(program, KUBERNETES_VERSION, arch)),
     condaPackages: ["kubernetes-server", "kubernetes-node", "kubernetes-client"].map(
       (one) => `${one}=${version}`,
     ),
@@ -130,19 +120,10 @@ function kubernetes(arch: string): Release {
 }
 
 function etcd(arch: string): Release {
-  const base = `https://github.com/etcd-io/etcd/releases/download/${ETCD_VERSION}`;
-  const folder = `etcd-${ETCD_VERSION}-linux-${arch}`;
   return {
     programs: ["etcd"],
     inPath: { args: ["--version"], matches: /etcd Version: 3\.([6-9]|\d\d)\./ },
-    files: [
-      {
-        url: `${base}/${folder}.tar.gz`,
-        checksumUrl: `${base}/SHA256SUMS`,
-        member: `${folder}/etcd`,
-        program: "etcd",
-      },
-    ],
+    files: [etcdFile(arch)],
     condaPackages: [],
   };
 }
@@ -158,13 +139,4 @@ function coredns(arch: string): Release {
     files: [{ url, checksumUrl: `${url}.sha256`, member: "coredns", program: "coredns" }],
     condaPackages: [],
   };
-}
-
-/** Finds the SHA-256 of this URL's file in the text of a checksum file. */
-export function checksumIn(text: string, url: string): string | undefined {
-  const name = url.slice(url.lastIndexOf("/") + 1);
-  const lines = text.split(/\r?\n/).filter((line) => line.trim() !== "");
-  const only = lines.length === 1 ? lines[0] : undefined;
-  const line = lines.find((one) => one.trimEnd().endsWith(name)) ?? only;
-  return /^[0-9a-f]{64}(?=\s|$)/i.exec(line?.trim() ?? "")?.[0].toLowerCase();
 }

@@ -195,11 +195,8 @@ function memberType({ kind, program }: KindInput, name: string): RootMember | un
     (one) => ts.isInterfaceDeclaration(one) || ts.isTypeAliasDeclaration(one),
   );
   const isPlain = declaration?.typeParameters === undefined;
-  if (declaration !== undefined && isPlain) {
-    const isOwn = !declaration.getSourceFile().isDeclarationFile;
-    if (isOwn || builtInNameOf(declaration) !== undefined) return { declaration, isOptional };
-  }
-  const at = member.declarations?.[0] ?? kind;
+  if (declaration !== undefined && isPlain) return { declaration, isOptional };
+  const at = member.declarations?.find((one) => one.parent === kind) ?? kind;
   const where = positionIn(at.getSourceFile(), at.getStart());
   throw new Error(
     `${where}: the type of ${name} needs a name of its own: an interface or a type alias without ` +

@@ -60,12 +60,52 @@ const MODULES = [
       "native code. It needs Node.js 24. Begin with [`runFunctions`](#function-runfunctions), " +
       "and name the image in `spec.functions` of the [OPackage](kinds/opackage.md#specfunctions).",
   },
+  {
+    path: `${FOLDER}/runtime.md`,
+    name: "oaas-operator/runtime",
+    allowsBareMembers: true,
+    entry: "controllers/runtime/index.ts",
+    introduction:
+      "Operators import this module. " +
+      "Begin with [`defineController`](#function-definecontroller), " +
+      "or with [the tutorial](../guides/first-operator.md). " +
+      "[The operator framework](../runtime.md) lists guarantees, metrics and defaults.",
+  },
+  {
+    path: `${FOLDER}/runtime-webhooks.md`,
+    name: "oaas-operator/runtime/webhooks",
+    allowsBareMembers: true,
+    entry: "controllers/runtime/webhooks/index.ts",
+    introduction:
+      "Operators import this module to default, validate and convert objects. Begin with " +
+      "[`defineAdmission`](#function-defineadmission), or with " +
+      "[the guide](../guides/operator-webhooks.md).",
+  },
+  {
+    path: `${FOLDER}/runtime-testing.md`,
+    name: "oaas-operator/runtime/testing",
+    allowsBareMembers: true,
+    entry: "controllers/runtime/testing/index.ts",
+    introduction:
+      "Tests of operators import this module. [`simulate`](#function-simulate) runs controllers " +
+      "under faults, and [`startApiServer`](#function-startapiserver) starts a real API server.",
+  },
+  {
+    path: `${FOLDER}/runtime-meta.md`,
+    name: "oaas-operator/meta",
+    allowsBareMembers: true,
+    entry: "api/meta/index.ts",
+    introduction:
+      "The types of kinds import this module. Begin with " +
+      "[`KubeResource`](#interface-kuberesource) and [`StatusBase`](#interface-statusbase), or " +
+      "with [the compiler's guide](../guides/crd-compiler.md).",
+  },
 ] as const;
 
 /** Writes the pages of the modules. Throws if an export has no description. */
 export const moduleReference: Generator = {
   name: "sdk",
-  describe: `workloads/sdk, cli/test-platform -> ${FOLDER}/{sdk,client,zenoh,testing,functions}.md`,
+  describe: `the modules that users import -> ${FOLDER}/`,
   async run({ check }) {
     // TypeDoc is slow to load, and the other generators do not need it.
     const { renderModulePages } = await import("./modules.ts");

@@ -30,6 +30,8 @@ export interface ModulePage {
   readonly entry: string;
   /** The first paragraph, in Markdown. */
   readonly introduction: string;
+  /** True if only exports need a description, because members repeat the names of Kubernetes. */
+  readonly allowsBareMembers?: boolean;
 }
 
 /** The kinds of exports, in the order of the page. */
@@ -37,6 +39,7 @@ const GROUPS = [
   { kind: ReflectionKind.Class, keyword: "class", title: "Classes" },
   { kind: ReflectionKind.Function, keyword: "function", title: "Functions" },
   { kind: ReflectionKind.Variable, keyword: "const", title: "Constants" },
+  { kind: ReflectionKind.Namespace, keyword: "namespace", title: "Namespaces" },
   { kind: ReflectionKind.Interface, keyword: "interface", title: "Interfaces" },
   { kind: ReflectionKind.TypeAlias, keyword: "type", title: "Types" },
 ] as const;
@@ -90,6 +93,8 @@ function headingOf(reflection: Reflection): string {
   const owner = reflection.parent?.name ?? "";
   if (reflection.kindOf(ReflectionKind.Constructor)) return `new ${owner}()`;
   if (reflection.kindOf(ReflectionKind.Method)) return `${owner}.${reflection.name}()`;
+  if (reflection.parent?.kindOf(ReflectionKind.Namespace) === true)
+    return `${owner}.${reflection.name}`;
   const group = GROUPS.find(({ kind }) => reflection.kindOf(kind));
   return `${group === undefined ? `${owner}.` : `${group.keyword} `}${reflection.name}`;
 }
@@ -122,7 +127,7 @@ function bodyOf(context: PageContext, declaration: DeclarationReflection): reado
       commentOf(context, signature.comment ?? comment),
     ]);
   }
-  const hasFields = declaration.kindOf(ReflectionKind.ClassOrInterface);
+  const hasFields = declaration.kindOf([ReflectionKind.ClassOrInterface, ReflectionKind.Namespace]);
   return [hasFields ? "" : partials.declarationTitle(declaration), commentOf(context, comment)];
 }
 

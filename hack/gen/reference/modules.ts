@@ -14,6 +14,7 @@ import { Application, Comment, Converter, OptionDefaults, ReflectionKind } from 
 import { load, type PluginOptions } from "typedoc-plugin-markdown";
 import ts from "typescript";
 
+import { SETTING_TAGS } from "../crd/tag-values.ts";
 import { repositoryRoot } from "../generator.ts";
 import { membersOf, renderModulePage, type ModulePage } from "./module-page.ts";
 
@@ -26,6 +27,8 @@ const COMPILER_OPTIONS: ts.CompilerOptions = {
   allowImportingTsExtensions: true,
   noEmit: true,
 };
+
+const CRD_TAGS = [...SETTING_TAGS.keys()].map((name) => `@${name}` as const);
 
 const PLUGIN_OPTIONS: Partial<PluginOptions> = {
   expandObjects: true,
@@ -48,10 +51,13 @@ export async function renderModulePages(
       readme: "none",
       sort: ["source-order"],
       disableSources: true,
+      // A `@pattern` such as `[a-z](-[a-z])` looks like a link to a file.
+      validation: { invalidPath: false },
       excludeExternals: true,
       excludeInternal: true,
       // TypeDoc also reads the types of private fields, which lead to generated code.
-      blockTags: [...OptionDefaults.blockTags, "@generated", "@x-kubernetes-validations"],
+      blockTags: [...OptionDefaults.blockTags, "@generated", ...CRD_TAGS],
+      excludeTags: [...OptionDefaults.excludeTags, ...CRD_TAGS.filter((tag) => tag !== "@default")],
       ...PLUGIN_OPTIONS,
     },
     [],
@@ -68,7 +74,7 @@ export async function renderModulePages(
     return { page, project };
   });
   const problems = modules.flatMap(({ page, project }) =>
-    problemsOf(project).map((problem) => `${page.entry}: ${problem}`),
+    problemsOf(project, page).map((problem) => `${page.entry}: ${problem}`),
   );
   if (problems.length > 0) throw new Error(problems.join("\n"));
   if (app.logger.hasErrors() || app.logger.hasWarnings()) {
@@ -90,8 +96,10 @@ function useDeclaredType(context: Context, signature: SignatureReflection, node?
   signature.type = context.converter.convertType(context.withScope(signature), shown);
 }
 
-function problemsOf(project: ProjectReflection): readonly string[] {
-  const declarations = (project.children ?? []).flatMap((one) => [one, ...membersOf(one)]);
+function problemsOf(project: ProjectReflection, page: ModulePage): readonly string[] {
+  const declarations = (project.children ?? []).flatMap((one) =>
+    page.allowsBareMembers === true ? [one] : [one, ...membersOf(one)],
+  );
   return declarations.flatMap(commentedPartsOf).flatMap((part) => {
     const name = part.getFriendlyFullName();
     const summary = (part.comment ?? commentOfFunction(part))?.summary ?? [];

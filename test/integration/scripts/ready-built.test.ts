@@ -13,9 +13,10 @@ import { gzipSync } from "node:zlib";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { pack } from "tar-stream";
 
-import { download } from "#hack/cluster/build/download.ts";
+import { download } from "#controllers/runtime/testing/api-server/download.ts";
 import { fetchReadyBuilt } from "#hack/cluster/build/ready-built.ts";
-import type { ReleaseFile } from "#hack/cluster/build/releases.ts";
+import { findProgram } from "#controllers/runtime/testing/api-server/programs.ts";
+import type { ReleaseFile } from "#controllers/runtime/testing/api-server/releases.ts";
 import { RECIPES, type Recipe } from "#hack/cluster/build/sources.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 
@@ -138,6 +139,18 @@ test("a file that differs from its published sum is refused", async () => {
     const refused = download(file, join(folder, "kubectl"));
     await expect(refused).rejects.toThrow(`published is ${sum("published")}`);
   });
+});
+
+test("a program of the test API server is downloaded once, also by two at a time", async () => {
+  const { env } = process;
+  process.env = { OAAS_CACHE_DIR: folder };
+  await serve({ "/etcd": "program", "/sum": sum("program") }, async (base) => {
+    const file = { url: `${base}/etcd`, checksumUrl: `${base}/sum`, program: "etcd" };
+    const missing = { ...file, url: `${base}/missing` };
+    await expect(findProgram(missing, "etcd-v1")).rejects.toThrow("set KUBEBUILDER_ASSETS");
+    await Promise.all([findProgram(file, "etcd-v1"), findProgram(file, "etcd-v1")]);
+    expect(readFileSync(await findProgram(missing, "etcd-v1"), "utf8")).toBe("program");
+  }).finally(() => (process.env = env));
 });
 
 test("a server that falls silent is given up soon", async () => {

@@ -1,15 +1,15 @@
 // Downloads release files and checks them against their published SHA-256. Downloads use the proxy
 // from the environment, and time out when no data arrives.
+import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { createWriteStream } from "node:fs";
-import { chmod, readFile } from "node:fs/promises";
-import { Readable } from "node:stream";
+import { chmod, mkdtemp, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
+import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { createGunzip } from "node:zlib";
-import { extract } from "tar-stream";
+import { promisify } from "node:util";
 import { EnvHttpProxyAgent, request } from "undici";
-import { ClusterError } from "../run.ts";
-import { checksumIn, type ReleaseFile } from "./releases.ts";
+import type { ReleaseFile } from "./releases.ts";
 
 /** The timeouts of a download, in milliseconds. */
 export interface DownloadLimits {
@@ -38,7 +38,7 @@ export async function download(
   const signal = AbortSignal.timeout(limits.totalMs);
   try {
     const wanted = checksumIn(await textOf(await get(file.checksumUrl, agent, signal)), file.url);
-    if (wanted === undefined) throw refused(`${file.checksumUrl} has no SHA-256 for ${file.url}`);
+    if (wanted === undefined) throw new Error(`${file.checksumUrl} has no SHA-256 for ${file.url}`);
     const packed = file.member === undefined ? path : `${path}.tar.gz`;
     const hash = createHash("sha256");
     await pipeline(
@@ -52,7 +52,8 @@ export async function download(
       createWriteStream(packed),
     );
     const found = hash.digest("hex");
-    if (found !== wanted) throw refused(`${file.url} has SHA-256 ${found}, published is ${wanted}`);
+    if (found !== wanted)
+      throw new Error(`${file.url} has SHA-256 ${found}, published is ${wanted}`);
     if (file.member !== undefined) await unpack(packed, file.member, path);
     await chmod(path, 0o755);
   } finally {
@@ -68,11 +69,11 @@ async function get(url: string, agent: EnvHttpProxyAgent, signal: AbortSignal): 
     await body.dump();
     const { location } = headers;
     if (statusCode < 300 || statusCode > 399 || typeof location !== "string") {
-      throw refused(`${at} answers ${statusCode}`);
+      throw new Error(`${at} answers ${statusCode}`);
     }
     at = new URL(location, at).href;
   }
-  throw refused(`${url} redirects more than ${REDIRECTS_MAX} times`);
+  throw new Error(`${url} redirects more than ${REDIRECTS_MAX} times`);
 }
 
 async function textOf(stream: Readable): Promise<string> {
@@ -81,21 +82,23 @@ async function textOf(stream: Readable): Promise<string> {
   return Buffer.concat(chunks).toString();
 }
 
+/** Uses the system's tar, because a library would add 7 MB to every operator's project. */
 async function unpack(archive: string, member: string, path: string): Promise<void> {
-  const entries = extract();
-  const bytes = Readable.from([await readFile(archive)]).pipe(createGunzip());
-  const reading = pipeline(bytes, entries);
-  let found = false;
-  for await (const entry of entries) {
-    if (entry.header.name.replace(/^\.\//, "") === member) {
-      found = true;
-      await pipeline(entry, createWriteStream(path));
-    } else entry.resume();
+  const folder = await mkdtemp(`${path}-`);
+  try {
+    await promisify(execFile)("tar", ["--no-same-owner", "-xzf", archive, "-C", folder]);
+    await rename(join(folder, member), path);
+  } finally {
+    await rm(folder, { recursive: true });
+    await rm(archive);
   }
-  await reading;
-  if (!found) throw refused(`${archive} has no file ${member}`);
 }
 
-function refused(message: string): ClusterError {
-  return new ClusterError("CLUSTER_HOST", message);
+/** Finds the SHA-256 of this URL's file in the text of a checksum file. */
+function checksumIn(text: string, url: string): string | undefined {
+  const name = url.slice(url.lastIndexOf("/") + 1);
+  const lines = text.split(/\r?\n/).filter((line) => line.trim() !== "");
+  const only = lines.length === 1 ? lines[0] : undefined;
+  const line = lines.find((one) => one.trimEnd().endsWith(name)) ?? only;
+  return /^[0-9a-f]{64}(?=\s|$)/i.exec(line?.trim() ?? "")?.[0].toLowerCase();
 }
