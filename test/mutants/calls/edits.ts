@@ -102,8 +102,8 @@ export const EDITS_MUTANTS: readonly Mutant[] = [
     id: "check-runs-step",
     breaks: "The check at a deploy runs the next step.",
     file: "workloads/sdk/classes/host/workflow/replay.ts",
-    find: "isCheck === true) throw this.#parts.run.abandon(new Replayed())",
-    replace: "isCheck === true) return",
+    find: "throw this.#parts.run.abandon(new Replayed())",
+    replace: "return",
     killers: [checked("does not run the step that an attempt would run next")],
   },
   {
@@ -141,5 +141,13 @@ export const EDITS_MUTANTS: readonly Mutant[] = [
     killers: [
       replayed("accepted calls keep their own results from pay:1 a pay:1 ~w to a pay:1 ~w"),
     ],
+  },
+  {
+    id: "acceptance-outlasts-preview",
+    breaks: "Accepted code runs a renamed step that its dry run has not shown.",
+    file: "workloads/sdk/classes/host/workflow/replay.ts",
+    find: "||= isNewResult",
+    replace: "||= false",
+    killers: [replayed("an acceptance ends at the result of a resumed call")],
   },
 ];

@@ -63,7 +63,7 @@ export class Steps {
    * The slots that this attempt has begun. A slot is released if its task fails without a result.
    */
   readonly #taken = new Set<string>();
-  /** The tasks that the replay has admitted, until their outcome is recorded. */
+  /** The tasks that the replay has admitted, until they are halted or their outcome is recorded. */
   readonly #running = new Set<Task>();
   /** The requests that have not settled. */
   readonly #open = new Set<Promise<unknown>>();
@@ -339,7 +339,11 @@ export class Steps {
     if (verdict === "passed") return false;
     if (verdict === "paired") return await this.#perform(asked, inner);
     const end = await (replayed ?? this.#execute(task));
-    this.replay.deliver(task, ("kind" in end ? end : end.record).number);
+    this.replay.deliver(
+      task,
+      !replayed && "kind" in end,
+      ("kind" in end ? end : end.record).number,
+    );
     if (replayed === undefined && this.#isAlone(task, this.gate?.waits.resting)) {
       // An earlier attempt, on other code, may have got beyond a marker or an added task.
       this.#isAhead ||= task.role !== "changed" && !this.replay.isBehind;
@@ -435,7 +439,10 @@ export class Steps {
       (value): Settled => ({ value }),
       (error: unknown): Settled => ({ error }),
     );
-    if ("error" in settled && settled.error instanceof Halt) throw settled.error;
+    if ("error" in settled && settled.error instanceof Halt) {
+      this.#running.delete(task);
+      throw settled.error;
+    }
     this.openTasks.delete(task);
     // A task that was added before recorded ones is delivered before them in every attempt.
     const number = this.replay.isBehind ? this.replay.lastDelivered : this.journal.nextNumber();

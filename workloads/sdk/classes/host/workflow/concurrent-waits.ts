@@ -214,7 +214,8 @@ export class ConcurrentWaits implements WaitRules {
   async #wait(task: Task, { kind, name, atMs, afterMs, check }: Wait): Promise<unknown> {
     const isHeld = (): boolean =>
       this.#afterRace?.slot === name && !this.#inbox.mark(startMarkOf(name));
-    if (isHeld()) await this.#waker.awaitRunning(isHeld);
+    // While the replay is behind, it holds the other tasks until this wait rests.
+    if (isHeld() && !this.#steps.replay.isBehind) await this.#waker.awaitRunning(isHeld);
     const rest: Rest = { task, start: { kind, name, atMs, afterMs, isPolled: false }, check };
     const turn = await this.#waker.rest(rest);
     await turn.begun;

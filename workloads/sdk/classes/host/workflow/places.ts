@@ -2,8 +2,8 @@
 //
 // A record belongs to the call with its argument, and among equal calls to the one at its place,
 // which is the number of the last result before the call. A replay must answer a call before it
-// sees the later ones, so it guesses. If a later call refutes the guess, nothing has run or been
-// stored yet, and the host replays the method with a correction.
+// sees the later ones, so it guesses. If a later call refutes the guess, the host replays the
+// method with a correction, unless the method has got a new result by then.
 import type { Correction } from "../method-call.ts";
 import type { PastTask } from "../steps/history.ts";
 import type { Task } from "../steps/task.ts";

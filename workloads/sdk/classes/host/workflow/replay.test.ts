@@ -16,6 +16,7 @@ const ACCEPT = { acceptsCode: true };
 /**
  * A call whose code is a list of words, which is also its revision: "pay:1" is a nested call, "~a"
  * a sleep, "!" a failure, "=" a write to another object, and any other word a step.
+ * "s>a,b" is a step with the tasks a and b inside, and "?a" catches the failure of a.
  * A sleep is over in the next attempt.
  */
 function open(isWorkflow: boolean, base: AttemptTerms = SEEDED) {
@@ -24,14 +25,21 @@ function open(isWorkflow: boolean, base: AttemptTerms = SEEDED) {
   let wait: { kind: "sleep"; name: string; isOver: true } | undefined;
   const perform = async ({ self, step, call }: Tools): Promise<void> => {
     results.length = 0;
-    for (const word of code.split(" ")) {
+    const act = async (word: string): Promise<void> => {
       const [method = "", argument] = word.split(":");
+      const [name = "", inner] = word.split(">");
       if (word === "!") throw new Error("down");
-      if (word.startsWith("~")) await sleep(word, { after: 1 });
+      if (word.startsWith("?")) await act(word.slice(1)).catch(String);
+      else if (inner !== undefined) await step(name, () => actAll(inner.split(",")));
+      else if (word.startsWith("~")) await sleep(word, { after: 1 });
       else if (word === "=") await self.object("p.C/0/other").set("a", 1);
       else if (argument === undefined) await step(word, () => job.requests.push(word));
       else results.push(await call(method, argument));
-    }
+    };
+    const actAll = async (words: readonly string[]): Promise<void> => {
+      for (const word of words) await act(word);
+    };
+    await actAll(code.split(" "));
   };
   const job: ScriptedCall = new ScriptedCall(
     isWorkflow ? { workflow: true } : { durable: true },
@@ -57,18 +65,18 @@ describe.each([
   ["a durable method", false],
   ["a workflow", true],
 ])("%s", (_, isWorkflow) => {
-  it.concurrent(
-    "does not change the argument of a call whose result was lost",
-    async () => {
+  it.concurrent.each(["pay", "s>pay"])(
+    "does not change the argument of %s, whose result was lost",
+    async (pay) => {
       const { job, run } = open(isWorkflow);
       job.answer = () => new GrpcFailure(2, "OUTCOME_UNKNOWN", "lost");
-      await run("pay:1");
+      await run(`${pay}:1`);
       job.answer = () => null;
-      const { error, report } = await run("pay:2");
+      const { error, report } = await run(`${pay}:2`);
       expect([report?.isCodeChanged, job.keys.length]).toEqual([true, 1]);
       expect(String(error)).toContain('its argument is "2", and was "1"');
-      await run("pay:2 !", ACCEPT);
-      expect(await run("pay:2")).toMatchObject({ result: null, report: { unreached: [] } });
+      await run(`${pay}:2 !`, ACCEPT);
+      expect(await run(`${pay}:2`)).toMatchObject({ result: null, report: { unreached: [] } });
       expect(job.keys).toEqual([job.keys[0], job.keys[0]]);
     },
     PATIENCE_MS,
@@ -239,6 +247,38 @@ it.concurrent(
     ]);
     await run("audit refund:1 pay:1", ACCEPT);
     expect(effects()).toBe("pay audit refund");
+  },
+  PATIENCE_MS,
+);
+
+it.concurrent.each([
+  ["s>pay:1,!", "s>pay:2,pay:1 ~w", 1, "pay pay"],
+  ["pay:1 ~w", "?s>! pay:2 ~w ~x", 2, "pay"],
+])(
+  "acceptances free a workflow from %s to %s",
+  async (before, after, count, expected) => {
+    const { run, effects } = open(true);
+    await run(before);
+    for (let at = 1; at < count; at += 1) await run(after, ACCEPT);
+    const { report } = await run(after, ACCEPT);
+    expect([report?.suspension?.name, effects()]).toEqual([after.slice(-2), expected]);
+  },
+  PATIENCE_MS,
+);
+
+it.concurrent(
+  "an acceptance ends at the result of a resumed call, where its dry run says that it stops",
+  async () => {
+    const { job, run, effects } = open(true);
+    const code = "log:1 renamed";
+    job.answer = () => new GrpcFailure(2, "OUTCOME_UNKNOWN", "lost");
+    await run("charge !");
+    await run(code, ACCEPT);
+    job.answer = () => null;
+    const { report } = await run(code, { ...ACCEPT, isCheck: true });
+    expect(report?.decision).toContain("is not checked beyond the call of log");
+    await run(code, ACCEPT);
+    expect(effects()).toBe("charge log log");
   },
   PATIENCE_MS,
 );

@@ -84,11 +84,8 @@ export class Replay {
   readonly #guardsWrites: boolean;
   /** True if the workflow has stopped at a nested call, until it asks for a new task. */
   #isBeforeCall: boolean;
-  /**
-   * Whether an operator has accepted the code. The first effect of a workflow unsets it, because
-   * the preview of that operator has ended there.
-   */
-  #accepts: boolean;
+  /** Set when an added task starts or the method gets a new result; no dry run sees further. */
+  #isPastPreview = false;
   #position = 0;
   /** The highest number of a delivered result, and of a delivered wait. */
   readonly #passed = { result: 0, wait: 0 };
@@ -110,17 +107,14 @@ export class Replay {
   readonly #paired = new Map<string, string>();
   /** The calls that this replay has paired. */
   readonly #guesses = new Set<string>();
-  /** Set by the first effect, which stores all choices so far. */
-  #hasEffect = false;
   /** Stops the next tick, and resumes the method's timer. Set while anything is held. */
   #stopTick: (() => void) | undefined;
 
   constructor(what: MethodCall, parts: ReplayParts) {
-    const { holds = false, acceptsCode = false, workflow } = what.call.terms ?? {};
+    const { holds = false, workflow } = what.call.terms ?? {};
     const { kind, name } = workflow?.wait ?? {};
     this.#what = what;
     this.#parts = parts;
-    this.#accepts = acceptsCode;
     this.history = new History(parts.journal, kind === "call" ? undefined : name);
     this.#isBeforeCall = kind === "call";
     this.#guardsWrites = workflow !== undefined || (holds && !readYield(parts.journal));
@@ -188,7 +182,8 @@ export class Replay {
   }
 
   /** Notes that the method gets the outcome of a task. */
-  deliver(task: Task, number = 0): void {
+  deliver(task: Task, isNewResult: boolean, number = 0): void {
+    this.#isPastPreview ||= isNewResult && task.around === undefined;
     this.lastDelivered = number;
     this.#passed.result = Math.max(this.#passed.result, number);
     if (isWait(task)) {
@@ -223,8 +218,7 @@ export class Replay {
         else resolve(verdict);
       };
       const held = { task, end };
-      // Its effect would end an acceptance that another branch needs.
-      if (this.history.isInserted(task.slot) && !this.#accepts) this.#runLate(held);
+      if (this.history.isInserted(task.slot)) this.#runLate(held);
       else this.#held.add(held);
       this.#review();
     });
@@ -232,18 +226,13 @@ export class Replay {
 
   /** Called before an effect starts. A check ends here. */
   beginEffect(task: Task): void {
-    // The wait of a lost branch is dropped with the method's end, which may need the acceptance.
-    const isDropped = isWait(task) && this.#parts.run.hasEnded;
-    if (this.#what.options.workflow === true && !isDropped) this.#accepts = false;
-    this.#hasEffect = true;
-    if (
-      this.#what.call.terms?.isCheck === true &&
-      this.isBehind &&
-      this.#parts.calls.isReadonly(task.call)
-    ) {
-      this.#decisions.add(`is not checked beyond ${nameOf(task)}, which is new`);
+    if (this.#what.call.terms?.isCheck !== true) return;
+    const isUndecided =
+      this.isBehind || (this.#accepts && this.history.unreachedWrites().length > 0);
+    if (isUndecided && !this.#isPastPreview) {
+      this.#decisions.add(`is not checked beyond ${nameOf(task)}, which has no result yet`);
     }
-    if (this.#what.call.terms?.isCheck === true) throw this.#parts.run.abandon(new Replayed());
+    throw this.#parts.run.abandon(new Replayed());
   }
 
   /** Parks a workflow whose method has ended before its records did. */
@@ -264,6 +253,12 @@ export class Replay {
 
   get #missing(): readonly PastTask[] {
     return this.isBehind ? [...this.history.missing.values()] : [];
+  }
+
+  /** Whether an operator's acceptance covers the next choice. Only workflows have a dry run. */
+  get #accepts(): boolean {
+    const { call, options } = this.#what;
+    return call.terms?.acceptsCode === true && !(options.workflow === true && this.#isPastPreview);
   }
 
   /** Whether this very code has written all that is missing. */
@@ -299,7 +294,7 @@ export class Replay {
   /** Ends the replay, so that the host repeats it with these corrections; false if it cannot. */
   #correct(corrections: readonly Correction[]): boolean {
     const [first] = corrections;
-    if (first === undefined || this.#hasEffect || this.#isCorrected(first)) return false;
+    if (first === undefined || this.#isPastPreview || this.#isCorrected(first)) return false;
     this.#parts.run.abandon(new WrongGuess([...(this.#what.corrections ?? []), ...corrections]));
     return true;
   }
@@ -332,11 +327,7 @@ export class Replay {
   }
 
   #mustHold(task: Task): boolean {
-    if (task.around === undefined && this.isBehind) return true;
-    // Resuming an open task would end the acceptance before another branch can use it.
-    const mayPair = this.#accepts && this.#what.options.workflow === true;
-    if (mayPair && !this.#isNew(task)) return this.history.unreachedWrites().length > 0;
-    return this.#twinOf(task) !== undefined;
+    return (task.around === undefined && this.isBehind) || this.#twinOf(task) !== undefined;
   }
 
   #twinOf(task: Task): PastTask | undefined {
@@ -380,9 +371,8 @@ export class Replay {
     const { run, isBusy, isResting } = this.#parts;
     let hasMoved = !run.waits.isEmpty || isBusy([...this.#held].map(({ task }) => task));
     try {
-      const isHeld = [...this.#held].some(({ task }) => this.history.isInserted(task.slot));
-      if (hasMoved ? this.#late.size > 0 && isResting() : isHeld) this.#passBesideInserted();
-      else hasMoved ||= this.#choose(idleMs);
+      if (!hasMoved) hasMoved = this.#choose(idleMs);
+      else if (this.#late.size > 0 && isResting()) this.#passBesideInserted();
     } catch (cause: unknown) {
       // The call is parked, or the journal has no room for the mark of a choice.
       run.abandon(cause);
@@ -394,11 +384,6 @@ export class Replay {
   #choose(idleMs: number): boolean {
     const { run } = this.#parts;
     const { world, call } = this.#what;
-    // No call needs the acceptance for which `#mustHold` has kept the open tasks.
-    if (!this.isBehind && this.#added.length === 0) {
-      this.#accepts = false;
-      return true;
-    }
     if (run.abandonment !== undefined || (idleMs >= STUCK_MS && this.#skipSleeps())) return true;
     // Unchanged code may pause in one branch for as long as its method may run.
     const pauseMs = Math.min(run.ownMs ?? STUCK_MS, world.replayPauseMsMax ?? Infinity);
@@ -425,13 +410,10 @@ export class Replay {
    */
   #passBesideInserted(): void {
     if (this.#passHarmless() || this.#acceptPair()) return;
-    const added = this.#added.filter(({ task }) => !this.history.isInserted(task.slot));
-    const known = [...this.#held].find((held) => !added.includes(held));
-    const [first] = added;
+    const known = [...this.#held].find(({ task }) => !this.#isNew(task));
+    const [first] = this.#added;
     if (first !== undefined && this.#accepts && this.#parts.journal.hasSeed) {
-      this.#decisions.add(lateRun(first.task, this.#missing));
-      this.history.insert(first.task.slot);
-      this.#runLate(first);
+      this.#insert(first);
     } else if (this.#heldResult !== undefined) this.#released = this.#heldResult.number;
     else if (known !== undefined) this.#runLate(known);
     else if (first !== undefined) this.#parkAt(first.task);
@@ -551,14 +533,20 @@ export class Replay {
     const start = `start of ${task.callee?.method} on ${task.callee?.target}`;
     if (!this.#accepts || this.#missing.some((past) => titleOf(past) === start)) return false;
     if (this.#correct(this.#places.ofAdded(task))) return true;
-    this.#decisions.add(lateRun(task, this.#missing));
-    // The attempts after a wait are not accepted, so they must find nothing missing.
-    if (isWait(task)) this.#skip(this.#missing, NEVER);
-    else {
-      this.history.insert(task.slot);
-      this.#runLate(held);
-    }
+    if (isWait(task)) {
+      this.#decisions.add(lateRun(task, this.#missing));
+      // The attempts after a wait are not accepted, so they must find nothing missing.
+      this.#skip(this.#missing, NEVER);
+    } else this.#insert(held);
     return true;
+  }
+
+  /** Runs an added task although recorded ones are missing. */
+  #insert(held: Held): void {
+    this.#decisions.add(lateRun(held.task, this.#missing));
+    this.#isPastPreview = true;
+    this.history.insert(held.task.slot);
+    this.#runLate(held);
   }
 
   #parkAt(task: Task): void {
