@@ -83,7 +83,7 @@ describe("the tutorial", () => {
   it("is right that the simulation finds a status that differs each time", async () => {
     const path = join(tutorial.project, "src/scheduled-job/controller.ts");
     await replaceIn(path, '"runs are scheduled"', "`checked at ${Date.now()}`");
-    const command = "node --test --test-name-pattern='seed 1$' src/scheduled-job/*.test.ts";
+    const command = "node --test src/scheduled-job/*.test.ts";
     await expect(tutorial.shell(command)).rejects.toThrow("no-write-without-difference");
   });
 
@@ -130,6 +130,7 @@ describe("a project that is made in a clone", () => {
     }
     expect(await ended).toEqual([0, null]);
     expect(await log).toContain("manager stopped");
-    expect(await log).not.toMatch(/"level":"(warn|error)"/);
+    // The API server answers 429 while it fills its cache of a new kind.
+    expect((await log).replaceAll(/.*: 429 storage.*/g, "")).not.toMatch(/"level":"(warn|error)"/);
   });
 });

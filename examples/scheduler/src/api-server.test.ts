@@ -21,7 +21,8 @@ test("a ScheduledJob starts a Job that Kubernetes accepts", async (t) => {
   const stop = new AbortController();
   const running = manager.run(stop.signal);
   try {
-    await server.client.create(SCHEDULED_JOB_V2, report({ schedule: "* * * * * *" }));
+    const object = report({ schedule: "* * * * * *" });
+    await server.client.create(SCHEDULED_JOB_V2, object, { fieldManager: "test" });
     const signal = AbortSignal.timeout(60_000);
     let job;
     while (job === undefined) {
