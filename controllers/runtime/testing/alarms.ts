@@ -58,3 +58,31 @@ export function alarmV1(
     spec: { cron },
   };
 }
+
+function versionOf(name: string, fields: object): object {
+  const integer = { type: "integer" };
+  const spec = {
+    type: "object",
+    required: Object.keys(fields),
+    properties: { ...fields, limit: integer },
+  };
+  const status = { type: "object", properties: { runs: integer } };
+  const schema = { openAPIV3Schema: { type: "object", properties: { spec, status } } };
+  return { name, served: true, storage: name === "v2", subresources: { status: {} }, schema };
+}
+
+/** The CRD of both versions, without a conversion. */
+export const ALARM_CRD = {
+  apiVersion: "apiextensions.k8s.io/v1",
+  kind: "CustomResourceDefinition",
+  metadata: { name: "alarms.example.io" },
+  spec: {
+    group: ID.group,
+    scope: "Namespaced",
+    names: { kind: ID.kind, plural: ID.plural },
+    versions: [
+      versionOf("v1", { cron: { type: "string" } }),
+      versionOf("v2", { schedule: { type: "object", properties: { cron: { type: "string" } } } }),
+    ],
+  },
+};

@@ -68,7 +68,12 @@ async function whenLoaded(client: Client, kind: Kind, signal: AbortSignal): Prom
     sideEffects: "None",
     clientConfig: { service: { name, namespace: NAMESPACE } },
     rules: [
-      { apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"], operations: ["CREATE"] },
+      {
+        apiGroups: [""],
+        apiVersions: ["v1"],
+        resources: ["configmaps"],
+        operations: ["CREATE", "UPDATE"],
+      },
     ],
     objectSelector: { matchLabels: labels },
     matchConditions: [{ name: "fails", expression: "object.missing == 1" }],
@@ -87,13 +92,14 @@ async function whenLoaded(client: Client, kind: Kind, signal: AbortSignal): Prom
   await client.create(kind, configuration, { fieldManager: NAME });
   await poll(async () => {
     try {
-      await client.create(KINDS.ConfigMap, probe, { fieldManager: NAME, dryRun: true });
+      await client.apply(KINDS.ConfigMap, probe, { fieldManager: NAME });
       return `the API server ignores its ${kind.plural}`;
     } catch (cause: unknown) {
       if (isStatus(cause, 403)) return undefined;
       throw cause;
     }
   }, signal).finally(() => client.delete(kind, { namespace: "", name }));
+  await client.delete(KINDS.ConfigMap, probe.metadata);
 }
 
 async function poll(

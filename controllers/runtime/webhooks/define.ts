@@ -22,7 +22,7 @@ export interface FieldProblem {
 }
 
 /**
- * Defaults and rules for creating and updating objects of a kind, in any of its versions. Deletions,
+ * Defaults and rules for creating and updating objects of a kind, in any version. Deletions,
  * subresources and changes of finalizers alone are not reviewed. An exception refuses the write.
  */
 export interface Admission<T extends object = object> {
@@ -102,7 +102,8 @@ export function defineConversion(conversion: Conversion): Conversion {
   for (const one of spokes) {
     assert(
       resourceOf(one.kind) === name && one.hub.version === hub.version,
-      `spokes: ${resourceOf(one.kind)} ${one.kind.version} must be a version of ${name} with the hub ${hub.version}`,
+      `spokes: ${resourceOf(one.kind)} ${one.kind.version} ` +
+        `must be a version of ${name} with the hub ${hub.version}`,
     );
   }
   assertUnique(versionsOf(conversion).map(({ version }) => `version ${version} of ${name}`));

@@ -35,9 +35,10 @@ export async function whileRegistered(
         client.jsonPatch(CRD, key, [{ op: "add", path: "/spec/conversion", value }], WRITER);
       await set(renderConversion(endpoint, conversion, crd));
       const found = crd.spec?.conversion;
-      // A URL was left by a run that was killed.
+      // A URL was left by a run that was killed. The strategy None would drop fields silently.
+      const installed = renderConversion({ ...endpoint, origin: undefined }, conversion, crd);
       const isLeftOver = found?.webhook?.clientConfig?.url !== undefined;
-      undo.push(() => set(isLeftOver ? { strategy: "None" } : found));
+      undo.push(() => set(isLeftOver ? installed : found));
     }
     for (const step of stepsOf(webhooks)) {
       await client.apply(
@@ -65,7 +66,8 @@ async function refuseInstalled(
     // CRDs outlive an installation, so they may name a Service that is gone.
     if (key.kind === CRD && (await client.get(KINDS.Service, service)) === undefined) continue;
     throw new Error(
-      `${key.kind.kind} ${key.name} belongs to the operator in the namespace ${service.namespace}; uninstall that, or run without a webhook URL`,
+      `${key.kind.kind} ${key.name} belongs to the operator ` +
+        `in the namespace ${service.namespace}; uninstall that, or give no webhook URL`,
     );
   }
 }

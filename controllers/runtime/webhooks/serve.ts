@@ -64,7 +64,7 @@ class Replica implements Runnable {
   readonly #options: WebhookOptions;
   readonly #server: WebhookServer;
   readonly #url: URL | undefined;
-  /** Cleared by the first complete pass, and set again only by a stop: a certificate lasts weeks. */
+  /** Cleared by the first full pass, and set again only by a stop: a certificate lasts weeks. */
   #problem: string | undefined = "no certificate yet";
   /** Replaced before each pass, and aborted to ask for the next one. */
   #wake = new AbortController();

@@ -59,7 +59,7 @@ export class WebhookTrust {
 
   /**
    * Brings the CA, the certificate and the bundles up to date, and returns the time of the next
-   * pass; undefined if it changed the CA and must run again. Throws 409 if another replica was faster.
+   * pass; undefined if it changed the CA and must run again. Throws 409 if it lost a race.
    */
   async pass(): Promise<number | undefined> {
     const { client, clock, policy, registrations, signal } = this.#options;
@@ -71,7 +71,8 @@ export class WebhookTrust {
     const read = decodeAuthority(secret && decodeValues(secret.data));
     if (read.kind === "malformed") {
       throw new Error(
-        `Secret ${this.#secret.name}: ${read.message}; restore it, or delete it to start with a new CA`,
+        `Secret ${this.#secret.name}: ${read.message}; ` +
+          "restore it, or delete it to start with a new CA",
       );
     }
     if (read.kind === "absent") {
