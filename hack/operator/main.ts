@@ -1,6 +1,6 @@
-// `npm run operator`: the command `oaas-operator` in a clone, where `init` first builds the package.
+// `npm run operator`: the command `oaas-operator` in a clone, where `init` builds the package.
 
-import { FRAMEWORK } from "#hack/package/contents.ts";
+import { FRAMEWORK } from "#hack/package/framework.ts";
 import { writePacked } from "#hack/package/write.ts";
 
 import { runCommand } from "./command.ts";

@@ -1,13 +1,12 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { packedManifest, PackageError } from "./build.ts";
+import { PLATFORM } from "./platform.ts";
 
 const ROOT_MANIFEST = {
-  name: "oaas-operator",
   version: "1.2.3",
   license: "Apache-2.0",
   engines: { node: ">=20" },
-  bin: { oaas: "bin/oaas.mjs" },
   exports: { "./runtime": "./controllers/runtime/index.ts" },
   dependencies: { undici: "8.0.0", "@scope/thing": "1.0.0", unused: "9.9.9" },
   devDependencies: { "kubernetes-types": "1.30.0", jest: "30.0.0", testcontainers: "12.0.0" },
@@ -15,7 +14,7 @@ const ROOT_MANIFEST = {
 
 describe("the manifest of the package", () => {
   it("leads entries and imports between units to JavaScript and declarations", () => {
-    const packed = packedManifest(ROOT_MANIFEST, []);
+    const packed = packedManifest(ROOT_MANIFEST, [], PLATFORM);
     expect(packed).toMatchObject({
       version: "1.2.3",
       exports: {
@@ -33,17 +32,17 @@ describe("the manifest of the package", () => {
       ...["undici", "undici/lib/dispatcher/agent.js", "@scope/thing/deep", "node:fs"],
       ...["./near.js", "#api/meta/index.ts", "kubernetes-types/core/v1.js"],
     ];
-    expect(packedManifest(ROOT_MANIFEST, specifiers)).toMatchObject({
+    expect(packedManifest(ROOT_MANIFEST, specifiers, PLATFORM)).toMatchObject({
       dependencies: { "@scope/thing": "1.0.0", "kubernetes-types": "1.30.0", undici: "8.0.0" },
     });
-    const { dependencies } = packedManifest(ROOT_MANIFEST, specifiers) as {
+    const { dependencies } = packedManifest(ROOT_MANIFEST, specifiers, PLATFORM) as {
       readonly dependencies: object;
     };
     expect(Object.keys(dependencies)).toHaveLength(3);
   });
 
   it("leaves the installation of testcontainers to the user", () => {
-    const packed = packedManifest(ROOT_MANIFEST, ["testcontainers"]);
+    const packed = packedManifest(ROOT_MANIFEST, ["testcontainers"], PLATFORM);
     expect(packed).toHaveProperty("dependencies", {});
     expect(packed).toMatchObject({
       peerDependencies: { testcontainers: "^12.0.0" },
@@ -52,7 +51,7 @@ describe("the manifest of the package", () => {
   });
 
   it("is refused if an import is no dependency of ours", () => {
-    expect(() => packedManifest(ROOT_MANIFEST, ["left-pad"])).toThrow(
+    expect(() => packedManifest(ROOT_MANIFEST, ["left-pad"], PLATFORM)).toThrow(
       new PackageError("left-pad is imported, but no dependency"),
     );
   });

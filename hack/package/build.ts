@@ -7,7 +7,7 @@ import { join, relative } from "node:path";
 import { build } from "esbuild";
 import ts from "typescript";
 
-import { PLATFORM, type Contents } from "./contents.ts";
+import type { Contents } from "./contents.ts";
 
 /** The fields of the repository's package.json from which the package is made. */
 export interface RootManifest {
@@ -181,7 +181,7 @@ function javaScriptOf(path: string): string {
 export function packedManifest(
   manifest: RootManifest,
   specifiers: readonly string[],
-  contents: Contents = PLATFORM,
+  contents: Contents,
 ): object {
   const known = { ...manifest.devDependencies, ...manifest.dependencies };
   const names = [...new Set(specifiers.flatMap(packageOf))].filter((name) => !LEFT_OUT.has(name));

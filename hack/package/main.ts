@@ -6,7 +6,8 @@ import { parseArgs } from "node:util";
 import { errorMessage } from "#api/base/index.ts";
 
 import { PackageError } from "./build.ts";
-import { FRAMEWORK, PLATFORM } from "./contents.ts";
+import { FRAMEWORK } from "./framework.ts";
+import { PLATFORM } from "./platform.ts";
 import { writePackage, writePacked } from "./write.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");

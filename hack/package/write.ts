@@ -4,10 +4,7 @@ import { cp, glob, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
-import { PACKAGED_APPLICATION } from "#cli/console/application.ts";
-
 import { buildPackage, PackageError, type BuildOptions, type RootManifest } from "./build.ts";
-import { builtConsole } from "./console/cache.ts";
 import { packFolder } from "./pack.ts";
 
 /** Writes a package of the repository in `root` into an empty folder. Throws PackageError. */
@@ -27,14 +24,15 @@ export async function writePackage(
     await mkdir(dirname(join(folder, path)), { recursive: true });
     await writeFile(join(folder, path), text);
   }
-  const { commands, copied, frontPage, hasConsole } = options.contents;
+  const { commands, copied, frontPage, built } = options.contents;
   const starters = [...commands, "start", "node"].map((name) => `bin/${name}.mjs`);
   for await (const path of glob(["LICENSE", ...starters, ...copied], { cwd: root })) {
     await cp(join(root, path), join(folder, path), { recursive: true });
   }
   await cp(join(root, frontPage), join(folder, "README.md"));
-  if (!hasConsole) return;
-  await cp(await builtConsole(root), join(folder, PACKAGED_APPLICATION), { recursive: true });
+  for (const [path, build] of Object.entries(built)) {
+    await cp(await build(root), join(folder, path), { recursive: true });
+  }
 }
 
 /** Adds a packed package to `out`, leaves the rest of that folder alone, and returns its path. */

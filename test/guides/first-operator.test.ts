@@ -47,7 +47,8 @@ describe("the framework's package", () => {
   beforeAll(async () => {
     folder = join(tutorial.home, "alone");
     await mkdir(folder);
-    await tutorial.shell('npm init --yes; npm install "oaas-operator@file:$PACKAGE"', folder);
+    const build = `npm --silent --prefix "${ROOT}" run package -- --framework --out .`;
+    await tutorial.shell(`npm init --yes; npm install "oaas-operator@file:$(${build})"`, folder);
   });
 
   it("installs in 50 MB, without the data plane, native code or scripts", async () => {
@@ -81,9 +82,9 @@ describe("the tutorial", () => {
   });
 
   it("is right that the simulation finds a status that differs each time", async () => {
-    const path = join(tutorial.project, "src/scheduled-job/controller.ts");
-    await replaceIn(path, '"runs are scheduled"', "`checked at ${Date.now()}`");
-    const command = "node --test src/scheduled-job/*.test.ts";
+    const path = join(tutorial.project, "src/calendar-entry/controller.ts");
+    await replaceIn(path, '"in the calendar"', "`checked at ${Date.now()}`");
+    const command = "node --test src/calendar-entry/*.test.ts";
     await expect(tutorial.shell(command)).rejects.toThrow("no-write-without-difference");
   });
 

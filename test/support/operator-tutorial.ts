@@ -5,10 +5,11 @@ import { readFileSync } from "node:fs";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
-import { promisify } from "node:util";
 
 import type { Cluster } from "#hack/cluster/index.ts";
 import { normalized, readBlocks, stepsOf, type Block } from "#hack/operator/guide.ts";
+import { FRAMEWORK } from "#hack/package/framework.ts";
+import { writePacked } from "#hack/package/write.ts";
 import { ensureHelm } from "#test/integration/release/programs.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
@@ -43,15 +44,14 @@ export class Tutorial {
     const outside = PATH.split(delimiter).filter((folder) => !folder.startsWith(ROOT));
     const env = {
       ...inherited,
+      PACKAGE: await writePacked(ROOT, home, { contents: FRAMEWORK, isChecked: true }),
       KUBECONFIG: cluster.kubeconfigPath,
       PATH: [...[process.execPath, ...programs].map(dirname), ...outside].join(delimiter),
       // npx would leave an installation in the user's cache for each run.
       npm_config_cache: join(home, ".npm"),
       npm_config_prefer_offline: "true",
     };
-    const build = [join(ROOT, "hack/package/main.ts"), "--framework", "--out", home];
-    const { stdout } = await promisify(execFile)(process.execPath, build, { env });
-    return new Tutorial(home, { ...env, PACKAGE: stdout.trim() });
+    return new Tutorial(home, env);
   }
 
   /** Runs commands and returns their output. Throws with the output if one fails. */

@@ -1,3 +1,4 @@
+// The operator serves these webhooks, and its chart registers them.
 import type { Webhook } from "oaas-operator/runtime/webhooks";
 
 import { admission } from "./scheduled-job/admission.ts";

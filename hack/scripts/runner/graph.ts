@@ -43,6 +43,11 @@ export const COMPUTED_USES: Readonly<Record<string, readonly string[]>> = {
   "hack/scripts/down.ts": ["config/samples"],
   "hack/release/config.ts": ["config", "crds"],
   "hack/console/build.ts": ["console"],
+  "test/guides/first-operator.test.ts": ["hack/package/main.ts"],
+  "hack/package/framework.ts": [
+    ...["controllers/runtime", "controllers/runtime/testing/index.ts"],
+    ...["hack/gen/crd-main.ts", "hack/operator"],
+  ],
   "hack/package/main.ts": [
     ...["bin", "cli", "workloads/sdk/classes", "hack/gen/crd-main.ts", "hack/operator"],
     "workloads/sdk/functions.ts",

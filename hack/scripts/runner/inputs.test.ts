@@ -64,9 +64,10 @@ describe("an edit", () => {
       line: "\n",
       want: ["upgrade", "spread", "locked-down", "zenoh", "release", "argocd"],
     },
-    { file: METHOD_RUN, line: "// A comment.\n", want: [] },
-    { file: "config/gateway/deployment.yaml", line: "# A comment.\n", want: [] },
-    { file: "workloads/odgm/Dockerfile", line: "# A comment.\n", want: [] },
+    // Comments count only for a suite that runs the compiler, as this one does for its package.
+    { file: METHOD_RUN, line: "// A comment.\n", want: ["operator"] },
+    { file: "config/gateway/deployment.yaml", line: "# A comment.\n", want: ["operator"] },
+    { file: "workloads/odgm/Dockerfile", line: "# A comment.\n", want: ["operator"] },
   ])("%#, of $file, invalidates only the e2e suites that use it", ({ file, line, want }) => {
     expect(invalidated(e2e, file, line)).toEqual(want.map((name) => `e2e/${name}`));
   });

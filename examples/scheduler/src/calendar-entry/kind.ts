@@ -1,3 +1,4 @@
+// Ties the types of CalendarEntry to its place in the API.
 import { defineKind } from "oaas-operator/runtime";
 
 import type { CalendarEntry } from "./v1.ts";

@@ -1,3 +1,4 @@
+// A quota keeps a runaway schedule from flooding its Namespace.
 import type { ResourceQuota } from "kubernetes-types/core/v1.js";
 import { defineController, defineKind, KINDS } from "oaas-operator/runtime";
 

@@ -1,3 +1,4 @@
+// The defaults and checks that a schema cannot express.
 import { defineAdmission, type FieldProblem } from "oaas-operator/runtime/webhooks";
 
 import { SCHEDULED_JOB_V1 } from "./kind.ts";

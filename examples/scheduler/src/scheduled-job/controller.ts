@@ -1,3 +1,4 @@
+// Carries out the decisions of plan.ts, and reports them.
 import { defineController, keyOf, KINDS, type Rendered } from "oaas-operator/runtime";
 
 import { SCHEDULED_JOB_V1 } from "./kind.ts";

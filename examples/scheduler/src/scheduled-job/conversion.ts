@@ -1,3 +1,4 @@
+// A conversion must lose nothing in either direction.
 import { defineKind } from "oaas-operator/runtime";
 import { defineConversion, spoke } from "oaas-operator/runtime/webhooks";
 

@@ -1,3 +1,4 @@
+// Ties the types of ScheduledJob to its place in the API.
 import { defineKind } from "oaas-operator/runtime";
 
 import type { ScheduledJob } from "./v1.ts";
