@@ -57,7 +57,8 @@ function common<T extends OdgmBackup | OdgmRestore>(kind: Kind<T>, defaults: Bac
       return held === undefined ? [] : { held };
     },
     calls: ({ calls }: PlanWithCalls) => calls,
-    staysReadyIfCallsFail: true,
+    // Once a Job is gone, Ready is the only record that its run succeeded.
+    keepsReady: "IfPassesFail" as const,
     act,
     requeueAfterMs: ({ missing, runs }: Observed, { nextMs }: PlanWithCalls, now: Date) => {
       // No watch reports that the pod of a Job was refused.

@@ -81,7 +81,7 @@ export function opackageController(sites: SiteSettings): AnyController {
     explain: (_observed, decided, refusal) =>
       explainRefusal(decided.deployments, refusal, decided.grids),
     calls: ({ calls }) => calls,
-    staysReadyIfCallsFail: true,
+    keepsReady: "IfCallsFail",
     act: writeRemote,
     computeStatus,
     finalizer: {

@@ -91,7 +91,8 @@ export function ostTargetController(defaults: TargetDefaults, port: TargetPort):
       next.isOutdated || pod?.mounting !== undefined ? POLL_MS : undefined,
     render,
     calls: (next) => next.calls,
-    staysReadyIfCallsFail: true,
+    // mds and the CSI driver take a target that is not ready for one that is down.
+    keepsReady: "IfPassesFail",
     act,
     computeStatus: (observed, next) => computeStatus(observed, next, next.isOutdated),
     finalizer: {

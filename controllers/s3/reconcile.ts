@@ -66,7 +66,7 @@ function storeController(defaults: StoreDefaults, around: Surroundings): AnyCont
     render: renderStore,
     calls: callsOf,
     urgentCalls: upkeepCalls,
-    staysReadyIfCallsFail: true,
+    keepsReady: "IfCallsFail",
     act,
     explain: (_observed, _plan, refusal) => explainRefusal(refusal),
     computeStatus: storeStatus,
@@ -93,7 +93,7 @@ function bucketController(around: Surroundings): AnyController {
     plan: planBucket,
     render: (_observed, { halt }: BucketPlan) => (halt === undefined ? [] : renderHalt(halt)),
     calls: callsOf,
-    staysReadyIfCallsFail: true,
+    keepsReady: "IfCallsFail",
     act,
     computeStatus: bucketStatus,
     requeueAfterMs: (_observed: ObservedBucket, { halt }: BucketPlan) =>
@@ -124,7 +124,7 @@ function keyController(around: Surroundings): AnyController {
     plan: planKey,
     render: () => [],
     calls: callsOf,
-    staysReadyIfCallsFail: true,
+    keepsReady: "IfCallsFail",
     act,
     computeStatus: keyStatus,
     requeueAfterMs: (_observed: ObservedKey, { trouble }: KeyPlan) =>

@@ -236,7 +236,7 @@ export class Ending {
   }
 }
 
-/** True if a deleted object stays: for finalizers, a Pod's grace period or a Namespace's content. */
+/** True if the object stays: for finalizers, a Pod's grace period or a Namespace's content. */
 function isLingering({ apiVersion, kind, metadata }: Live): boolean {
   const { finalizers = [], deletionGracePeriodSeconds = 0 } = metadata;
   const isNamespace = apiVersion === "v1" && kind === "Namespace";

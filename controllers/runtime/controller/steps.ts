@@ -12,6 +12,7 @@ import type { Informers } from "../cache/informers.ts";
 import type { CacheReader } from "../cache/reader.ts";
 import type { Client } from "../client/client.ts";
 import { computeConditions, demanded } from "../conditions/conditions.ts";
+import { failureConditions, type Failure } from "../conditions/failure.ts";
 import type { StatusWriter } from "../conditions/status-writer.ts";
 import { explainForeignStatus, withoutUnknown } from "../conditions/unknown-status.ts";
 import { explainField } from "../fields/explain.ts";
@@ -72,8 +73,6 @@ export type HeldFinalizer = Pick<
   "name" | "escapeAnnotation" | "timeoutMs"
 >;
 
-/** The conditions that sum up an object. */
-const SUMMARY: ReadonlySet<string> = new Set([types.READY, types.RECONCILING, types.STALLED]);
 const UNSUPPORTED_MAX = 8;
 /** The delay before the full status is retried when the CRD is too old for it. */
 const OLD_SCHEMA_RETRY_MS = 60_000;
@@ -198,30 +197,26 @@ export class Steps {
    * Writes the status of a pass that could not compute one. Only Ready, Reconciling and Stalled
    * change. The rest keeps its `observedGeneration`, because it describes that older generation.
    */
-  async writeFailure(
-    live: Live,
-    outcome: Extract<Outcome, { readonly kind: "failed" | "finalizing" }>,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async writeFailure(live: Live, outcome: Failure["outcome"], signal: AbortSignal): Promise<void> {
     const { controller, statusWriter, limits, teller } = this.#options;
-    const { reason, message } = outcome;
+    const { reason } = outcome;
     if (!controller.writesStatus) {
       this.#warn(live, outcome, reason);
       return;
     }
     const previous = conditionsOf(live);
-    const summary = computeConditions({
-      drafts: [{ type: types.READY, status: "False", reason, message }],
+    const conditions = failureConditions({
       outcome,
       previous,
       generation: live.metadata.generation ?? 0,
       now: this.now(),
       escapeAnnotation: this.finalizer.escapeAnnotation,
+      keepsReady: this.spec.keepsReady === "IfPassesFail",
     });
-    const conditions = [...summary, ...previous.filter(({ type }) => !SUMMARY.has(type))];
+    if (conditions === undefined) return;
     const before = (live as { readonly status?: object }).status;
     const status = { observedGeneration: 0, ...before, conditions };
-    const changesReady = readinessOf(previous) !== "False";
+    const changesReady = readinessOf(previous) !== readinessOf(conditions);
     const written = await statusWriter.write(live, status, {
       signal,
       outcome: outcome.kind,
@@ -239,7 +234,7 @@ export class Steps {
   /** The drafts, without `Ready=True` if a call of the pass has failed. */
   #afterCalls(pass: Pass, drafts: readonly ConditionDraft[]): readonly ConditionDraft[] {
     const message = pass.callFailure;
-    if (message === undefined || this.spec.staysReadyIfCallsFail === true) return drafts;
+    if (message === undefined || this.spec.keepsReady !== undefined) return drafts;
     return drafts.map((draft) =>
       draft.type === types.READY && draft.status === "True"
         ? { type: types.READY, status: "False", reason: REASONS.Unreachable, message }

@@ -120,7 +120,7 @@ export interface PolicyChild {
   readonly prune?: "Delete" | "Keep";
   /**
    * If true, the child is created if it is missing, and its content is never updated: for Jobs and
-   * generated passwords. It is still pruned when it is left out. To keep an existing child, `object`
+   * generated passwords. It is still pruned when it is left out. To keep a child, `object`
    * may be the one from the reader, which is not created again once it is gone.
    */
   readonly createOnly?: boolean;
@@ -401,10 +401,12 @@ export interface Controller<
   /** If false, the controller runs on every replica, not only the leader, and must not write. */
   readonly leaderOnly?: boolean;
   /**
-   * If true, `computeStatus` alone decides on `Ready` after `act` has thrown: for objects that keep
-   * serving while their upkeep fails. By default such an object is not ready.
+   * By default, an object whose pass throws is not ready. With `IfCallsFail`, `computeStatus` alone
+   * decides after `act` has thrown: for objects that keep serving while their upkeep fails. With
+   * `IfPassesFail`, other throws and timeouts also set only `Reconciling`: for objects whose
+   * `Ready=False` makes other programs fail over.
    */
-  readonly staysReadyIfCallsFail?: boolean;
+  readonly keepsReady?: "IfCallsFail" | "IfPassesFail";
 
   /**
    * Reads everything that the pass needs, and writes nothing. Returns undefined if there is nothing

@@ -497,7 +497,7 @@ export class FakeApiServer implements Transport {
     const [group, version] = parts[0] === "api" ? ["", parts[1]] : [parts[1], parts[2]];
     const rest = parts.slice(parts[0] === "api" ? 2 : 3);
     // `/namespaces/<ns>/<plural>` is a scope; `/namespaces/<name>` is the Namespace itself.
-    const scoped = rest[0] === "namespaces" && rest.length > 2;
+    const scoped = rest[0] === "namespaces" && rest.length > 2 && rest[2] !== "status";
     const namespace = scoped ? (rest[1] ?? "") : "";
     const [plural = "", name = "", subresource = ""] = scoped ? rest.slice(2) : rest;
     const kind = this.#kinds.get(`${plural}.${version ?? ""}.${group ?? ""}`);

@@ -75,7 +75,7 @@ it("serves an annotated Namespace from its first Job to its escape", async () =>
     await user.delete(KINDS.Namespace, NAMESPACE, { uid: metadata.uid });
     await eventually("an Event reports the timeout", async () => {
       const events = await user.list(KINDS.Event, { namespace: "default" });
-      return events.items.some(({ reason }) => reason === "CleanupTimedOut");
+      return events.some(({ reason }) => reason === "CleanupTimedOut");
     });
     await annotate({ "example.com/abandon": "true" });
     await eventually("the finalizer is removed", async () => {

@@ -243,8 +243,8 @@ export const APPLY_MUTANTS: readonly Mutant[] = [
     id: "finalizer-never-overdue",
     breaks: "an object that cannot go never says why, nor how to let it go",
     file: ENDING,
-    find: ">= timeoutMs;",
-    replace: ">= Number.POSITIVE_INFINITY;",
+    find: "overdue = this.timeLeftMs(pass.live) === 0;",
+    replace: "overdue = false;",
     killers: [inRunner("finalizers is overdue after its time, names the annotation, and obeys it")],
   },
   {

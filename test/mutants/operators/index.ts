@@ -8,6 +8,7 @@ import { CACHE_MUTANTS } from "./cache.ts";
 import { CLIENT_MUTANTS } from "./client.ts";
 import { KIND_MUTANTS } from "./kinds.ts";
 import { LIFECYCLE_MUTANTS } from "./lifecycle.ts";
+import { PASS_MUTANTS } from "./passes.ts";
 import { QUEUE_MUTANTS } from "./queue.ts";
 import { STATUS_MUTANTS } from "./status.ts";
 
@@ -17,6 +18,7 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
   ...QUEUE_MUTANTS,
   ...CLIENT_MUTANTS,
   ...APPLY_MUTANTS,
+  ...PASS_MUTANTS,
   ...STATUS_MUTANTS,
   ...LIFECYCLE_MUTANTS,
   ...KIND_MUTANTS,

@@ -86,8 +86,8 @@ export const STATUS_MUTANTS: readonly Mutant[] = [
     id: "status-of-before-the-write",
     breaks: "the status tells what was there before the pass wrote",
     file: DRIVER,
-    find: "      if (changed) await this.#steps.observeAgain(pass);\n    }\n    await this.#letGo",
-    replace: "    }\n    await this.#letGo",
+    find: "    if (changed || hasCalled) await this.#steps.observeAgain(pass);\n",
+    replace: "",
     killers: [
       inRunner(
         "a controller on an API server brings an object to Ready with one request per child and one for status",
