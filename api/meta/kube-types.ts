@@ -75,8 +75,7 @@ export type Ratio = string;
 export type DecimalString = string;
 
 /**
- * An integer from 0 that fits in 32 bits.
- *
+ * @remarks An integer from 0 that fits in 32 bits.
  * @asType integer
  * @format int32
  * @minimum 0

@@ -73,6 +73,7 @@ const KNOWN = new Set<string>([
 ]);
 
 const OPAQUE: Schema = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
+const INT32_RANGE: Schema = { minimum: -(2 ** 31), maximum: 2 ** 31 - 1 };
 const ANY_JSON: Schema = { "x-kubernetes-preserve-unknown-fields": true };
 
 /** Turns named types into structural schemas. Throws one error that lists every problem. */
@@ -469,7 +470,9 @@ export class StructuralCompiler {
     } else if (minimum < -exact || maximum > exact) {
       this.#refuse(place, "an integer beyond 2^53 must be a string");
     }
-    return { type: "integer", format };
+    // The API server does not check the range of a format.
+    const needsRange = place.isBuiltIn === true && format === "int32";
+    return { type: "integer", format, ...(needsRange ? INT32_RANGE : {}) };
   }
 
   #number(schema: Schema, place: Place): Schema {

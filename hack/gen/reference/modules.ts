@@ -102,7 +102,9 @@ function problemsOf(project: ProjectReflection, page: ModulePage): readonly stri
   );
   return declarations.flatMap(commentedPartsOf).flatMap((part) => {
     const name = part.getFriendlyFullName();
-    const summary = (part.comment ?? commentOfFunction(part))?.summary ?? [];
+    const comment = part.comment ?? commentOfFunction(part);
+    // A type uses `@remarks` for a description that should not appear in CRDs.
+    const summary = [...(comment?.summary ?? []), ...(comment?.getTag("@remarks")?.content ?? [])];
     if (Comment.combineDisplayParts(summary).trim() === "") return [`${name} has no description`];
     return summary
       .filter((text) => text.kind === "inline-tag" && !isResolved(text.target))

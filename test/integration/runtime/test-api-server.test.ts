@@ -80,7 +80,7 @@ it("a Job template keeps its metadata, and merges the ports of two managers", as
 
 it.each([
   [{ ports: [{ containerPort: 1.5 }] }, /containerPort.*must be of type int/],
-  [{ ports: [{ containerPort: 2 ** 31 }] }, /int32/],
+  [{ ports: [{ containerPort: 2 ** 31 }] }, /containerPort.*less than or equal/],
   [{ resources: { limits: { memory: "1GB" } } }, /limits.memory.*should match/],
   [{ env: [{ name: "A" }, { name: "A" }] }, /duplicate entries/],
   [{ imagee: "a" }, /imagee: field not declared/],

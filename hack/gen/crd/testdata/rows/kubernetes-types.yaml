@@ -73,11 +73,15 @@ spec:
                           containerPort:
                             type: integer
                             format: int32
+                            minimum: -2147483648
+                            maximum: 2147483647
                           hostIP:
                             type: string
                           hostPort:
                             type: integer
                             format: int32
+                            minimum: -2147483648
+                            maximum: 2147483647
                           name:
                             type: string
                           protocol:
