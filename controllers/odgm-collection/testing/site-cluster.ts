@@ -112,7 +112,7 @@ export class SiteCluster {
     const set = this.server.read(KINDS.StatefulSet, key);
     if (set?.spec === undefined) return;
     const { ordinals, replicas = 0, template } = set.spec;
-    const updateRevision = template.spec?.containers[0]?.image ?? "";
+    const updateRevision = template.spec?.containers[0]?.image?.replace(":", "-") ?? "";
     const observedGeneration = set.metadata.generation;
     if (set.status?.observedGeneration !== observedGeneration) {
       const status = { observedGeneration, updateRevision, replicas };
