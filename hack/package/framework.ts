@@ -16,7 +16,7 @@ export const FRAMEWORK: Contents = {
     "controllers/runtime/**/README.md",
     "docs/runtime.md",
     "docs/guides/{first-operator,operator-*,crd-compiler}.md",
-    "docs/reference/{runtime*,meta}.md",
+    "docs/reference/runtime*.md",
   ],
   built: {},
 };

@@ -108,7 +108,8 @@ describe("the tutorial's operator", () => {
     await tutorial.follow(blocks);
   }, 420_000);
 
-  it("runs an edited template, prunes its history and records Events", async () => {
+  it("runs an edited template after an upgrade, prunes old Jobs and records Events", async () => {
+    await tutorial.shell("helm upgrade scheduler ./chart -n scheduler --reuse-values --wait");
     const reports = world.kube.in("reports");
     await tutorial.shell(
       "sed 's/date/uname/' samples/scheduled-job.yaml | kubectl -n reports apply -f -",

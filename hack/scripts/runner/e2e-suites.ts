@@ -73,7 +73,7 @@ const VOLUMES: readonly Image[] = [...TARGETS, "csi-driver"];
 const BUCKETS: readonly Image[] = [...DATA, ...TARGETS, "s3"];
 const EVERY_IMAGE = Object.keys(IMAGE_FOLDERS) as readonly Image[];
 
-/** The short suites, about five minutes in total. The first one is part of every run. */
+/** The short suites, about seven minutes in total. The first one is part of every run. */
 export const SHORT_E2E: readonly E2eSuite[] = [
   {
     name: "quickstart",
@@ -84,7 +84,7 @@ export const SHORT_E2E: readonly E2eSuite[] = [
   { name: "raft", minutes: 1.5, images: DATA, about: GRID },
   { name: "mst", minutes: 0.5, images: DATA, isNamespaced: true, about: GRID },
   { name: "drift", minutes: 0.5, images: FUNCTIONS, isNamespaced: true, about: OPERATOR },
-  { name: "operator", minutes: 3, images: FUNCTIONS, about: [...OPERATOR, "hack/operator"] },
+  { name: "operator", minutes: 2.5, images: FUNCTIONS, about: [...OPERATOR, "hack/operator"] },
   { name: "trouble", minutes: 0.5, images: FUNCTIONS, isNamespaced: true, about: OPERATOR },
 ];
 

@@ -27,13 +27,9 @@ export async function loadProjectImage(cluster: Cluster, tutorial: Tutorial): Pr
   }
   const programs = [process.execPath];
   const links = { "bin/node": process.execPath };
-  return await loadToolImage(cluster, {
-    name: "scheduler",
-    programs,
-    links,
-    appFolder,
-    ...declared,
-  });
+  const image = { name: "scheduler", programs, links, appFolder, ...declared };
+  // The image differs with every change of the framework, so its archive is not kept.
+  return await loadToolImage(cluster, image, tutorial.home);
 }
 
 async function copy(from: string, to: string, words: readonly string[]): Promise<void> {

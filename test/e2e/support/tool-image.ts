@@ -36,8 +36,12 @@ export interface ToolImage {
   readonly entrypoint?: readonly string[];
 }
 
-/** Builds the image, loads it on every node, and returns its reference. */
-export async function loadToolImage(cluster: Cluster, image: ToolImage): Promise<string> {
+/** Builds the image in the folder `archives`, loads it on every node, and returns its reference. */
+export async function loadToolImage(
+  cluster: Cluster,
+  image: ToolImage,
+  archives = FOLDER,
+): Promise<string> {
   const files = new Set([BUSYBOX, ...image.programs, ...(image.files ?? [])]);
   if (image.programs.length > 0) {
     const { stdout } = await check(hostRunner, ["ldd", ...image.programs]);
@@ -65,9 +69,9 @@ export async function loadToolImage(cluster: Cluster, image: ToolImage): Promise
   ]);
   const digest = digestOf(layer);
   const reference = `oaas-operator.local/${image.name}:${digest.slice(7, 19)}`;
-  const path = join(FOLDER, `tool-${image.name}-${digest.slice(7, 19)}.tar`);
+  const path = join(archives, `tool-${image.name}-${digest.slice(7, 19)}.tar`);
   if (!existsSync(path)) {
-    await mkdir(FOLDER, { recursive: true });
+    await mkdir(archives, { recursive: true });
     await writeAtomic(path, await archiveOf(reference, layer, digest, image));
   }
   await cluster.loadImages([path]);

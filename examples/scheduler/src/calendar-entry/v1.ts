@@ -9,7 +9,7 @@ import type { DnsName, KubeResource, StatusBase } from "oaas-operator/meta";
  * }
  * @printcolumns [{name: "Ready", condition: "Ready"}]
  */
-export interface CalendarEntry extends KubeResource<CalendarEntrySpec, CalendarEntryStatus> {
+export interface CalendarEntry extends KubeResource<CalendarEntrySpec, StatusBase> {
   readonly apiVersion: "jobs.example.com/v1";
   readonly kind: "CalendarEntry";
 }
@@ -24,6 +24,3 @@ export interface CalendarEntrySpec {
   /** A Secret with the label jobs.example.com/calendar and the key `token`. */
   readonly secretName: DnsName;
 }
-
-/** The conditions of the notice. */
-export interface CalendarEntryStatus extends StatusBase {}
