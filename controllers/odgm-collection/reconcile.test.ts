@@ -232,7 +232,7 @@ function kubelet(server: FakeApiServer): void {
   if (set === undefined) return;
   const status = {
     observedGeneration: set.metadata.generation,
-    updateRevision: image,
+    updateRevision: image.replace(":", "-"),
     replicas: wanted,
   };
   server.userPatch(
@@ -248,7 +248,11 @@ function kubelet(server: FakeApiServer): void {
     server.userApply(KINDS.Pod, {
       apiVersion: "v1",
       kind: "Pod",
-      metadata: { ...KEY, name, labels: { ...labels, "controller-revision-hash": image } },
+      metadata: {
+        ...KEY,
+        name,
+        labels: { ...labels, "controller-revision-hash": image.replace(":", "-") },
+      },
     });
     const running = {
       phase: "Running",
