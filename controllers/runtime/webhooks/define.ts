@@ -5,7 +5,7 @@ import type { KindId } from "#api/meta/index.ts";
 
 import type { Kind } from "../kinds/kind.ts";
 
-/** What is known about a write besides its object. */
+/** The previous state and the author of a write. */
 export interface AdmissionContext<T> {
   /** The stored object; undefined if the write creates it. */
   readonly old: T | undefined;
