@@ -28,13 +28,20 @@ export interface StampNames {
 
 /** The label and annotation names for a label prefix. */
 export function stampNames(prefix: string): StampNames {
-  return {
+  const known = NAMES.get(prefix);
+  if (known !== undefined) return known;
+  const names = {
     ownerUid: ownerUidLabel(prefix),
     owner: `${prefix}/owner`,
     prune: `${prefix}/prune`,
     applied: `${prefix}/applied-fields`,
   };
+  NAMES.set(prefix, names);
+  return names;
 }
+
+/** The names of each controller's prefix, which are used as keys several times per child. */
+const NAMES = new Map<string, StampNames>();
 
 /** A child ready to be matched and applied. */
 export interface StampedChild {
