@@ -133,6 +133,36 @@ describe("webhooks at a URL", () => {
     );
   });
 
+  it("get an object without its required fields when two versions share them", async () => {
+    const seen: unknown[] = [];
+    const spokes = alarmConversion.spokes.map((one) => ({
+      ...one,
+      toHub(object: unknown) {
+        seen.push(object);
+        return one.toHub(object);
+      },
+    }));
+    const served = await startWebhooks({
+      cluster: server.cluster,
+      webhooks: [{ hub: ALARM_V2, spokes }, alarmAdmission],
+    });
+    const first = alarmV1("shared", "@daily");
+    const { spec, ...bare } = first;
+    const second = { ...bare, apiVersion: "example.io/v2", spec: { schedule: spec } };
+    try {
+      await server.client.apply(ALARM_V1, first, AS);
+      await server.client.apply(ALARM_V2, second, { fieldManager: "other" });
+      expect(await server.client.apply(ALARM_V1, bare, AS)).toMatchObject({ spec });
+      expect(seen).toContainEqual(
+        expect.not.objectContaining({
+          spec: expect.objectContaining({ cron: expect.any(String) }),
+        }),
+      );
+    } finally {
+      await served.stop();
+    }
+  });
+
   it("let an object from before a rule be annotated and deleted", async () => {
     const { client } = server;
     const metadata = { ...named("old"), finalizers: ["example.io/hold"] };
