@@ -164,7 +164,7 @@ export function classRuntimeController(
         ? refusalAtOrigins(refusal, COLLECTION_ORIGINS)
         : refusal,
     calls: (decided) => [...decided.logReads, ...decided.bundleCalls],
-    keepsReady: "IfCallsFail",
+    keepsReady: true,
     act: async (calls, _port, signal) => {
       for (const call of calls) {
         await (call.kind === "logs" ? logs.call(call, signal) : bundles.call(call, signal));

@@ -61,6 +61,7 @@ export function environmentController(
     observe: (key, reader, port) => observe(key, reader, port, rotation),
     plan,
     render,
+    keepsReady: true,
     computeStatus,
   });
   if (sites !== undefined) return controller;

@@ -33,6 +33,7 @@ export function issuerController(port: IssuerPort): AnyController {
     observe,
     plan,
     render,
+    keepsReady: true,
     computeStatus,
     requeueAfterMs,
   });

@@ -58,7 +58,7 @@ function common<T extends OdgmBackup | OdgmRestore>(kind: Kind<T>, defaults: Bac
     },
     calls: ({ calls }: PlanWithCalls) => calls,
     // Once a Job is gone, Ready is the only record that its run succeeded.
-    keepsReady: "IfPassesFail" as const,
+    keepsReady: true,
     act,
     requeueAfterMs: ({ missing, runs }: Observed, { nextMs }: PlanWithCalls, now: Date) => {
       // No watch reports that the pod of a Job was refused.

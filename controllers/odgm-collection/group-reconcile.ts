@@ -92,7 +92,7 @@ export function odgmGroupController({
     plan: planGroup,
     render: (_observed, { refusal }) => (refusal === undefined ? [] : { refused: refusal }),
     calls: ({ calls }) => calls,
-    keepsReady: "IfCallsFail",
+    keepsReady: true,
     act,
     computeStatus: (_observed, plan, outcome) =>
       computeGroupStatus(plan, outcome.kind === "refused" ? outcome.refusal : undefined),

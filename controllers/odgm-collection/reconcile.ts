@@ -247,7 +247,7 @@ export function odgmCollectionController(
     calls: ({ calls, collection }) => calls.map((call) => ({ collection, call })),
     urgentCalls: (observed, now) =>
       planTrustUpdate(observed, now).map((call) => ({ collection: observed.collection, call })),
-    keepsReady: "IfCallsFail",
+    keepsReady: true,
     act: async (calls, at) => {
       for (const call of calls) await make(call, at, memory);
     },

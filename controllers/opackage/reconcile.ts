@@ -81,7 +81,7 @@ export function opackageController(sites: SiteSettings): AnyController {
     explain: (_observed, decided, refusal) =>
       explainRefusal(decided.deployments, refusal, decided.grids),
     calls: ({ calls }) => calls,
-    keepsReady: "IfCallsFail",
+    keepsReady: true,
     act: writeRemote,
     computeStatus,
     finalizer: {

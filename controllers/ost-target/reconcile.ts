@@ -92,7 +92,7 @@ export function ostTargetController(defaults: TargetDefaults, port: TargetPort):
     render,
     calls: (next) => next.calls,
     // mds and the CSI driver take a target that is not ready for one that is down.
-    keepsReady: "IfPassesFail",
+    keepsReady: true,
     act,
     computeStatus: (observed, next) => computeStatus(observed, next, next.isOutdated),
     finalizer: {

@@ -88,7 +88,7 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
     render: (observed, next) =>
       next.refusal === undefined ? renderExport(observed, defaults) : { refused: next.refusal },
     calls: (next) => next.calls,
-    keepsReady: "IfCallsFail",
+    keepsReady: true,
     act: async (calls, at, signal) => {
       for (const call of calls) await at.change(call, signal);
     },

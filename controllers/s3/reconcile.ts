@@ -18,8 +18,8 @@ import {
 import { keyPermissions, storePermissions } from "./permissions.ts";
 import { finalizeBucket, planBucket, type BucketPlan, type ObservedBucket } from "./plan/bucket.ts";
 import { finalizeKey, planKey, type KeyPlan, type ObservedKey } from "./plan/key.ts";
-import type { S3Call } from "./plan/model.ts";
-import type { ObservedStore, StoreDefaults } from "./plan/store.ts";
+import { READ_BACK_MS, type S3Call } from "./plan/model.ts";
+import type { ObservedStore, StoreDefaults, StorePlan } from "./plan/store.ts";
 import { planStore, upkeepCalls } from "./plan/store.ts";
 import { act, type S3Port } from "./port.ts";
 import { renderStore } from "./render/store.ts";
@@ -66,11 +66,12 @@ function storeController(defaults: StoreDefaults, around: Surroundings): AnyCont
     render: renderStore,
     calls: callsOf,
     urgentCalls: upkeepCalls,
-    keepsReady: "IfCallsFail",
+    keepsReady: true,
     act,
     explain: (_observed, _plan, refusal) => explainRefusal(refusal),
     computeStatus: storeStatus,
-    requeueAfterMs: ({ report }: ObservedStore) => {
+    requeueAfterMs: ({ report }: ObservedStore, { calls }: StorePlan) => {
+      if (calls.some(({ kind }) => kind !== "recover")) return READ_BACK_MS;
       const isWell = report.kind === "known" && report.value.index === "Ready";
       return isWell ? LOOK_MS.store : LOOK_MS.troubled;
     },
@@ -93,11 +94,13 @@ function bucketController(around: Surroundings): AnyController {
     plan: planBucket,
     render: (_observed, { halt }: BucketPlan) => (halt === undefined ? [] : renderHalt(halt)),
     calls: callsOf,
-    keepsReady: "IfCallsFail",
+    keepsReady: true,
     act,
     computeStatus: bucketStatus,
-    requeueAfterMs: (_observed: ObservedBucket, { halt }: BucketPlan) =>
-      halt === undefined ? LOOK_MS.tenant : LOOK_MS.troubledTenant,
+    requeueAfterMs: (_observed: ObservedBucket, { halt, calls }: BucketPlan) => {
+      if (calls.length > 0) return READ_BACK_MS;
+      return halt === undefined ? LOOK_MS.tenant : LOOK_MS.troubledTenant;
+    },
     finalizer: {
       name: FINALIZERS.s3Bucket,
       needed: ({ bucket }) => bucket.spec.deletionPolicy === "Delete",
@@ -124,11 +127,13 @@ function keyController(around: Surroundings): AnyController {
     plan: planKey,
     render: () => [],
     calls: callsOf,
-    keepsReady: "IfCallsFail",
+    keepsReady: true,
     act,
     computeStatus: keyStatus,
-    requeueAfterMs: (_observed: ObservedKey, { trouble }: KeyPlan) =>
-      trouble === undefined ? LOOK_MS.tenant : LOOK_MS.troubledTenant,
+    requeueAfterMs: (_observed: ObservedKey, { trouble, calls }: KeyPlan) => {
+      if (calls.length > 0) return READ_BACK_MS;
+      return trouble === undefined ? LOOK_MS.tenant : LOOK_MS.troubledTenant;
+    },
     finalizer: {
       name: FINALIZERS.s3Key,
       finalize: finalizeKey,

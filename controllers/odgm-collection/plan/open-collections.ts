@@ -27,9 +27,12 @@ export function openAccessOf(
 }
 
 /** Whether the first spec of the runtime was refused, and none has been accepted since. */
-export function wasNeverAccepted({ status }: ClassRuntime): boolean {
+export function wasNeverAccepted({ status }: Pick<ClassRuntime, "status">): boolean {
   const isStalled = status?.conditions?.some(({ type }) => type === conditions.STALLED) ?? false;
-  return isStalled && status?.acceptedGeneration === undefined;
+  // A pass that throws after an edit removes Stalled. Only then does it replace an earlier Ready.
+  const ready = status?.conditions?.find(({ type }) => type === conditions.READY);
+  const wasStalled = ready?.reason === REASONS.ReconcileFailed && status?.observedGeneration !== 0;
+  return (isStalled || wasStalled) && status?.acceptedGeneration === undefined;
 }
 
 /** Refuses an open collection that was written by hand. Stopping its pods is always possible. */

@@ -14,6 +14,7 @@ import type { Target, Targets } from "./target.ts";
 /** Settings of {@link openTargets}. */
 export interface TargetsOptions {
   readonly controller: AnyController;
+  readonly labelPrefix: string;
   readonly clusters: Clusters;
   /** The controller's caches of the manager's own cluster. */
   readonly home: View;
@@ -48,8 +49,7 @@ export function remoteView(
   return { reader, reachable: target.problem() === undefined };
 }
 
-function join(cluster: Cluster, { controller, onChild }: TargetsOptions): Target {
-  const { labelPrefix } = controller;
+function join(cluster: Cluster, { controller, labelPrefix, onChild }: TargetsOptions): Target {
   const informers: Informer[] = [];
   for (const child of controller.children) {
     if (child.clusters !== "Any") continue;

@@ -1,4 +1,4 @@
-import { describe, expect, it } from "@jest/globals";
+import { describe, expect, it, jest } from "@jest/globals";
 
 import { KINDS } from "../kinds/builtin.ts";
 import { LeaseFence, openFence } from "../lifecycle/fence.ts";
@@ -22,7 +22,7 @@ function setUp(fence: WriteFence = openFence()) {
     metrics,
     fence,
   });
-  return { world, server, metrics, client: new Client(rest) };
+  return { world, server, metrics, rest, client: new Client(rest) };
 }
 
 const map = {
@@ -34,6 +34,15 @@ const key = { namespace: "ns", name: "m" };
 const manager = { fieldManager: "me" };
 
 describe("calls", () => {
+  it.each(["create", "apply"] as const)("to %s need no version in a dry run", async (verb) => {
+    const { client, rest } = setUp();
+    const answer = await rest.call({ method: "GET", path: "/api/v1/configmaps" });
+    jest.spyOn(rest, "call").mockResolvedValue({ ...answer, body: map });
+    const made = await client[verb](KINDS.ConfigMap, map, { ...manager, dryRun: true });
+    expect(made.metadata).toEqual({ ...key, resourceVersion: "" });
+    await expect(client[verb](KINDS.ConfigMap, map, manager)).rejects.toThrow("not an object");
+  });
+
   it("come back as objects, absent ones as undefined", async () => {
     const { client } = setUp();
     expect(await client.get(KINDS.ConfigMap, key)).toBeUndefined();

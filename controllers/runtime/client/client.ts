@@ -135,6 +135,22 @@ export class Client {
     return { major: major ?? 0, minor: minor ?? 0, text };
   }
 
+  /** The API server's time, rounded down to a second; undefined if the server does not tell it. */
+  async serverTimeMs(options: CallOptions = {}): Promise<number | undefined> {
+    try {
+      const { date } = await this.#rest.call({
+        method: "GET",
+        path: "/version",
+        ...limitsOf(options),
+      });
+      const timeMs = Date.parse(date ?? "");
+      return Number.isNaN(timeMs) ? undefined : timeMs;
+    } catch (cause) {
+      if (isStatus(cause, 403) || isStatus(cause, 404)) return undefined;
+      throw cause;
+    }
+  }
+
   /** The parsed JSON at a path that is not a resource, such as `/openid/v1/jwks`. */
   async getDocument(path: string, options: CallOptions = {}): Promise<unknown> {
     const request = { method: "GET", path, accept: "*/*" } as const;
@@ -214,6 +230,23 @@ export class Client {
     }
   }
 
+  /** The entries of {@link readManagedFields}, for a caller that may list but not get. */
+  async listManagedFields(
+    kind: Kind,
+    key: ObjectKey,
+    options: CallOptions = {},
+  ): Promise<readonly ManagedFieldsEntry[]> {
+    const response = await this.#rest.call({
+      method: "GET",
+      path: collectionPath(kind, key.namespace),
+      query: { fieldSelector: `metadata.name=${key.name}` },
+      accept: METADATA_LIST_ACCEPT,
+      ...limitsOf(options),
+    });
+    const [object] = parseList(response.body).items as readonly KubeObject[];
+    return object?.metadata.managedFields ?? [];
+  }
+
   /** All objects that match, read in pages of 500 of one snapshot. */
   async list<T extends object>(
     kind: Kind<T>,
@@ -254,7 +287,10 @@ export class Client {
       body: object,
       ...limitsOf(options),
     });
-    return decodeObject<T>(kind, response.body);
+    return decodeObject<T>(
+      kind,
+      options.dryRun === true ? withVersion(response.body) : response.body,
+    );
   }
 
   /** Server-side apply; see {@link ApplyOptions}. Unknown fields are refused. */
@@ -277,7 +313,10 @@ export class Client {
       contentType: APPLY,
       ...limitsOf(options),
     });
-    return decodeObject<T>(kind, response.body);
+    return decodeObject<T>(
+      kind,
+      options.dryRun === true ? withVersion(response.body) : response.body,
+    );
   }
 
   /** Replaces the whole object at its resourceVersion; 409 if it has changed since. */
@@ -416,6 +455,12 @@ function withExpectation(object: KubeObject, expect: ApplyOptions["expect"]): Ku
   if (expect === undefined) return object;
   const extra = expect === "Create" ? { resourceVersion: NEVER_A_VERSION } : expect;
   return { ...object, metadata: { ...object.metadata, ...extra } };
+}
+
+/** An object that a dry run creates is not stored, so the server gives it no resourceVersion. */
+function withVersion(body: unknown): unknown {
+  const object = body as Partial<KubeObject> | undefined;
+  return { ...object, metadata: { resourceVersion: "", ...object?.metadata } };
 }
 
 function isStatusDocument(body: unknown): boolean {

@@ -11,6 +11,8 @@ import type { OwnWrites } from "../controller/own-writes.ts";
 import type { Outcome } from "../controller/types.ts";
 import { keyOf, type Kind, type Live } from "../kinds/kind.ts";
 import type { Metrics } from "../base/metrics.ts";
+import { SUMMARY } from "./failure.ts";
+import { ownedPart, type Fields } from "./owned-part.ts";
 
 /** Settings of a {@link StatusWriter}; one per controller. */
 export interface StatusWriterOptions {
@@ -109,6 +111,35 @@ export class StatusWriter {
     ownWrites.wrote(informers, kind, answer, keyOf(live));
     this.#options.onWritten?.({ before: live, after: answer, outcome: options.outcome });
     return "written";
+  }
+
+  /** Our part of the live status, with these conditions for Ready, Reconciling and Stalled. */
+  async withSummary(
+    live: Live<{ readonly status?: Partial<StatusDocument> }>,
+    summary: readonly Condition[],
+    signal: AbortSignal,
+  ): Promise<StatusDocument> {
+    const own = (await this.#ownStatus(live, signal)) as typeof live.status;
+    const others = (own?.conditions ?? []).filter(({ type }) => !SUMMARY.has(type));
+    const observedGeneration = live.status?.observedGeneration ?? 0;
+    return { ...own, observedGeneration, conditions: [...summary, ...others] };
+  }
+
+  /** The status without the fields of other managers, which an apply would make ours too. */
+  async #ownStatus(
+    live: Live<{ readonly status?: unknown }>,
+    signal: AbortSignal,
+  ): Promise<unknown> {
+    const { kind, client, fieldManager, formerManagers } = this.#options;
+    const isOurs = ({ manager = "" }: { readonly manager?: string }): boolean =>
+      manager === `${fieldManager}-status` || formerManagers.includes(manager);
+    const managers = live.metadata.managedFields ?? [];
+    if (managers.every((one) => one.subresource !== "status" || isOurs(one))) return live.status;
+    const entries = await client.listManagedFields(kind, keyOf(live), { signal });
+    const sets = entries
+      .filter(isOurs)
+      .flatMap(({ fieldsV1 }) => (fieldsV1 as Fields | undefined)?.["f:status"] ?? []);
+    return ownedPart(live.status, sets);
   }
 
   /** Takes over the status fields of former managers. Returns the resourceVersion to write at. */

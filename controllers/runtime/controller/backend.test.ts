@@ -122,18 +122,15 @@ describe("after a successful call", () => {
     expect(backend.calls).toBe(2);
   });
 
-  it.each([false, true])(
-    "a late effect is awaited with backoff (nonce: %s)",
-    async (needsNonce) => {
-      const { clock, backend, conditions, events } = await setUp({ ignores: true, needsNonce });
-      await clock.advance(60_000);
-      expect(backend.calls).toBeLessThan(20);
-      expect(events()).toContain("Normal Pending");
-      backend.texts.set("w", "a");
-      await clock.advance(70_000);
-      expect(conditions()).toEqual(["Ready=True Exists"]);
-    },
-  );
+  it.each([
+    ["an equal call is not repeated", false, 1],
+    ["new calls follow, but not forever", true, 9],
+  ])("%s", async (_name, needsNonce, expected) => {
+    const { clock, backend, events } = await setUp({ ignores: true, needsNonce });
+    await clock.advance(60_000);
+    expect(backend.calls).toBe(expected);
+    expect(events()).toContain("Normal Pending");
+  });
 });
 
 describe("a failing pass", () => {

@@ -1,13 +1,13 @@
 // Tests short declarations, and controllers for kinds that belong to someone else.
 
-import { afterEach, describe, expect, it } from "@jest/globals";
+import { afterEach, describe, expect, it, jest } from "@jest/globals";
 
 import { KINDS } from "../kinds/builtin.ts";
 import type { Kind, KubeObject } from "../kinds/kind.ts";
 import { simulate } from "../testing/simulation/simulate.ts";
 import type { RunningManager } from "../testing/widgets.ts";
-import { inShop, WIDGET, widget, widgetWorld } from "../testing/widgets.ts";
-import { defineController, type ControllerDeclaration } from "./define.ts";
+import { inShop, WIDGET, widget, widgetController, widgetWorld } from "../testing/widgets.ts";
+import { assertIndependent, defineController, type ControllerDeclaration } from "./define.ts";
 import { requiredPermissions } from "./permissions.ts";
 import type { AnyController } from "./types.ts";
 
@@ -155,9 +155,33 @@ describe("a declaration is refused", () => {
     },
   );
 
+  it("if it shares a prefix and a status, unless observe may divide the objects", () => {
+    const shared = { labelPrefix: "a.io", computeStatus: () => ({ fields: {}, conditions: [] }) };
+    const check = (changes: Partial<ControllerDeclaration<object>>) =>
+      assertIndependent(noter("a", WIDGET, changes), noter("b", WIDGET, changes));
+    expect(() => check(shared)).toThrow(/share the labelPrefix/);
+    const warn = jest.spyOn(process, "emitWarning").mockReturnValue();
+    check({ ...shared, observe: () => undefined });
+    expect(warn.mock.calls.join()).toMatch(/share the labelPrefix/);
+    warn.mockRestore();
+  });
+
   it("by the compiler if a function needs a member that was left out", () => {
     const plan = (observed: { readonly size: number }): number => observed.size;
     // @ts-expect-error The default of `observe` returns a Widget.
     expect(defineController({ name: "a", kind: WIDGET, plan }).writesStatus).toBe(false);
   });
+});
+
+it("a controller that is built by hand writes a status, and labels with its group", async () => {
+  const world = widgetWorld();
+  const { server, clock, port } = world;
+  const { name, kind, fieldManager, children, permissions, spec } = widgetController(port);
+  running = world.run([{ name, kind, fieldManager, children, permissions, spec }]);
+  server.userApply(WIDGET, widget("w", { text: "a" }));
+  await clock.advance(100);
+  expect(server.read(WIDGET, inShop("w"))?.status?.text).toBe("a");
+  expect(server.readAll(KINDS.ConfigMap)[0]?.metadata.labels).toHaveProperty([
+    "example.io/owner-uid",
+  ]);
 });

@@ -5,7 +5,7 @@ import { assert } from "#api/base/index.ts";
 
 import { kindId, type Live } from "../kinds/kind.ts";
 import { isDnsSubdomain } from "../kinds/label-syntax.ts";
-import type { AnyController, Controller } from "./types.ts";
+import { labelPrefixOf, type AnyController, type Controller } from "./types.ts";
 
 /**
  * A {@link Controller} of which only `name` and `kind` are required. By default the field manager
@@ -55,7 +55,7 @@ export function defineController<
   // The driver hands each function only what another function of the same controller returned.
   const declared = controller as unknown as Partial<Spec> & Pick<Spec, "name" | "kind">;
   assertUsable(declared);
-  const { name, kind, labelPrefix = kind.group } = declared;
+  const { name, kind } = declared;
   const fallbacks: Partial<Spec> = {
     fieldManager: name,
     children: [],
@@ -77,7 +77,8 @@ export function defineController<
   const spec = (isComplete ? declared : { ...declared, ...Object.fromEntries(missing) }) as Spec;
   const { fieldManager, children, permissions } = spec;
   const writesStatus = declared.computeStatus !== undefined;
-  return { name, kind, fieldManager, children, permissions, labelPrefix, writesStatus, spec };
+  const observesAll = declared.observe === undefined;
+  return { name, kind, fieldManager, children, permissions, writesStatus, observesAll, spec };
 }
 
 function assertUsable(declared: Partial<Spec> & Pick<Spec, "name" | "kind">): void {
@@ -96,20 +97,30 @@ function assertUsable(declared: Partial<Spec> & Pick<Spec, "name" | "kind">): vo
   );
 }
 
-/** Throws if two controllers of one kind would remove each other's children or finalizers. */
+/**
+ * Throws if two controllers of one kind would remove each other's children or finalizers. Only
+ * warns if both write a status and their `observe` functions may divide the objects between them.
+ */
 export function assertIndependent(one: AnyController, other: AnyController): void {
   if (kindId(one.kind) !== kindId(other.kind)) return;
-  // Two controllers that both write the status must already divide the objects between them.
-  if (one.writesStatus && other.writesStatus) return;
-  const namesOf = ({ children, labelPrefix, fieldManager, spec }: AnyController): string[] => [
+  const shared = namesOf(one).find((name) => namesOf(other).includes(name));
+  if (shared === undefined) return;
+  const problem =
+    `controllers ${one.name} and ${other.name} of ${one.kind.kind} share the ${shared}; ` +
+    "give each its own";
+  assert([one, other].every(mayDivide), problem);
+  process.emitWarning(`${problem}, unless they never observe the same object`);
+}
+
+function mayDivide({ writesStatus = true, observesAll = false }: AnyController): boolean {
+  return writesStatus && !observesAll;
+}
+
+function namesOf(controller: AnyController): readonly string[] {
+  const { children, fieldManager, spec } = controller;
+  return [
     `fieldManager "${fieldManager}"`,
-    ...(children.length === 0 ? [] : [`labelPrefix "${labelPrefix}"`]),
+    ...(children.length === 0 ? [] : [`labelPrefix "${labelPrefixOf(controller)}"`]),
     ...(spec.finalizer === undefined ? [] : [`finalizer "${spec.finalizer.name}"`]),
   ];
-  const shared = namesOf(one).find((name) => namesOf(other).includes(name));
-  assert(
-    shared === undefined,
-    `controllers ${one.name} and ${other.name} of ${one.kind.kind} share the ${shared}; ` +
-      "give each its own",
-  );
 }

@@ -9,10 +9,11 @@ import { ApiError, TransportError } from "../client/errors.ts";
 import { addFinalizer, hasFinalizer, removeFinalizer } from "../finalizers/finalizers.ts";
 import { keyText, parseKey, type Live, type ObjectKey } from "../kinds/kind.ts";
 import { Ending } from "./ending.ts";
+import { followUpMs, type Work } from "./follow-up.ts";
 import type { Pass, PassResult, StepsOptions } from "./steps.ts";
-import { isEdited, isHeld, retryOf, sooner, Steps } from "./steps.ts";
+import { isEdited, isHeld, renderChildren, retryOf, sooner, Steps } from "./steps.ts";
 import { isPassing } from "./tell.ts";
-import type { ChangeSet, Outcome, Rendered } from "./types.ts";
+import type { ChangeSet, Outcome, Refusal, Rendered } from "./types.ts";
 
 /** The retry delay after a refusal, which may end without an event (quota, a name conflict). */
 const REFUSED_RETRY_MS = 10_000;
@@ -41,26 +42,36 @@ export class Driver {
 
   /** One pass. Throws what `observe` and the API server's faults throw; the caller retries. */
   async pass(key: ObjectKey, signal: AbortSignal): Promise<PassResult> {
+    const reader = this.#options.reader(signal);
+    const live = reader.get(this.#steps.kind, key);
+    if (live === undefined || !this.#options.serves(live)) {
+      this.#forget(key);
+      return { kind: "gone" };
+    }
+    this.#remember(key, live);
+    const pass = this.#begin(key, reader, live);
     try {
-      return await this.#pass(key, signal);
+      return await this.#pass(pass, signal);
     } catch (cause) {
       // The watchdog reports a timeout, because an aborted pass can no longer write.
-      if (!signal.aborted && !isPassing(cause)) await this.#failed(key, cause, signal);
+      if (signal.aborted || isPassing(cause)) throw cause;
+      if (pass.hasStatus) this.#options.teller.failure(live, cause);
+      else await this.#failed(key, cause, signal);
       throw cause;
     }
   }
 
-  /** Reports an error in an Event and in the status, without calling the controller's functions. */
-  async reportFailure(key: ObjectKey, cause: unknown, signal: AbortSignal): Promise<void> {
+  /** Reports an error without calling the controller. Returns whether the status changed. */
+  async reportFailure(key: ObjectKey, cause: unknown, signal: AbortSignal): Promise<boolean> {
     const live = this.#options.reader(signal).get(this.#steps.kind, key);
-    if (live === undefined || !this.#options.serves(live)) return;
+    if (live === undefined || !this.#options.serves(live)) return false;
     this.#remember(key, live);
     this.#options.teller.failure(live, cause);
     const isOfApiServer = cause instanceof ApiError || cause instanceof TransportError;
-    if (isOfApiServer && this.#options.failures(key) < API_FAILURES_TOLERATED) return;
+    if (isOfApiServer && this.#options.failures(key) < API_FAILURES_TOLERATED) return false;
     const said = { reason: REASONS.ReconcileFailed, message: errorMessage(cause) };
     const leftMs = this.ending.timeLeftMs(live);
-    await this.#steps.writeFailure(
+    return this.#steps.writeFailure(
       live,
       leftMs === undefined
         ? { kind: "failed", ...said, changeSet: { changes: [], changed: false, complete: false } }
@@ -96,24 +107,22 @@ export class Driver {
     }
   }
 
-  async #pass(key: ObjectKey, signal: AbortSignal): Promise<PassResult> {
-    const reader = this.#options.reader(signal);
-    const live = reader.get(this.#steps.kind, key);
-    if (live === undefined || !this.#options.serves(live)) {
-      this.#forget(key);
-      return { kind: "gone" };
-    }
-    this.#remember(key, live);
+  async #pass(pass: Pass, signal: AbortSignal): Promise<PassResult> {
+    const { key, reader, live } = pass;
     annotateSpan("oaas.correlation_id", correlationOf(live).correlationId);
     const deleting = live.metadata.deletionTimestamp !== undefined;
     // Without our finalizer there is nothing to undo: the garbage collector deletes the children.
     if (deleting && !hasFinalizer(live, this.#steps.finalizer.name)) return { kind: "done" };
     if (deleting && this.ending.isEscaped(live)) return this.escape(key, signal);
     const observed = await this.#steps.spec.observe(key, reader, this.#steps.spec.port);
-    if (observed === undefined) return { kind: "gone" };
-    const pass = this.#begin(key, reader, live);
-    pass.observed = observed;
-    pass.plan = this.#steps.spec.plan(observed, this.#steps.now(), this.#steps.spec.defaults);
+    if (observed === undefined) {
+      if (this.ending.isSilentlyOverdue(live)) {
+        const cause = new Error("the cleanup cannot run, because observe skips the object");
+        await this.reportFailure(key, cause, signal);
+      }
+      return { kind: "gone" };
+    }
+    this.#steps.plan(pass, observed);
     if (!deleting) return this.#reconcile(pass, signal);
     const result = await this.ending.pass(pass, signal);
     if (result.kind === "gone") this.#forget(key);
@@ -129,6 +138,7 @@ export class Driver {
       live,
       observed: undefined,
       plan: undefined,
+      plannedAt: this.#steps.now(),
       // Create the logger lazily: few passes log, and a child logger costs more than most passes.
       get log() {
         return (log ??= logger.child({ object: keyText(key), ...correlationOf(live) }));
@@ -138,21 +148,12 @@ export class Driver {
 
   async #reconcile(pass: Pass, signal: AbortSignal): Promise<PassResult> {
     const rendered = await this.#renderHeld(pass, signal);
+    if ("refused" in rendered) return this.#refuse(pass, rendered.refused, signal);
     const calls = this.#steps.spec.calls?.(pass.plan) ?? [];
     let outcome: Outcome;
     let failure: unknown;
     let changed = false;
     let waitMs = 0;
-    if ("refused" in rendered) {
-      outcome = { kind: "refused", refusal: rendered.refused };
-      this.#tellActions(pass, outcome);
-      const statusWaitMs = await this.#steps.writeStatus(pass, outcome, signal);
-      const failed = await this.#callUrgent(pass, signal);
-      if (failed !== undefined) return failed;
-      if (statusWaitMs > 0) return { kind: "refused", retryAfterMs: statusWaitMs };
-      if (rendered.refused.isPolled !== true) return { kind: "refused" };
-      return { kind: "done", requeueAfterMs: REFUSED_RETRY_MS };
-    }
     if ("held" in rendered) {
       outcome = { kind: "held", ...rendered.held };
     } else {
@@ -164,19 +165,34 @@ export class Driver {
     }
     this.#tellActions(pass, outcome);
     const hasCalled = outcome.kind === "applied" && calls.length > 0;
-    if (changed || hasCalled) await this.#steps.observeAgain(pass);
+    const done = { calls, wanted: rendered };
+    const afterCallsMs = hasCalled ? await this.#afterCalls(pass, done, changed) : [];
+    if (!hasCalled) this.#options.limits.endFollowUps(keyText(pass.key));
+    if (changed && !hasCalled) await this.#steps.observeAgain(pass);
     await this.#letGo(pass, rendered, signal);
     const statusWaitMs = await this.#steps.writeStatus(pass, outcome, signal);
-    const failed = outcome.kind === "applied" ? undefined : await this.#callUrgent(pass, signal);
-    const concluded = failed ?? this.#conclude(pass, outcome, failure);
+    pass.hasStatus = true;
+    if (outcome.kind !== "applied") await this.#callUrgent(pass, signal);
+    const concluded = this.#conclude(pass, outcome, failure);
     if (concluded.kind !== "done") return concluded;
     // Our own writes trigger no pass, so their consequences are handled here.
-    const follows = (changed || hasCalled) && this.#follows(pass, { rendered, calls });
+    const follows = changed && this.#follows(pass, done);
     return sooner(concluded, [
       ...(statusWaitMs > 0 ? [statusWaitMs] : []),
-      ...(follows && changed ? [waitMs] : []),
-      ...this.#followUp(pass, { hasCalled, follows }),
+      ...(follows ? [waitMs] : []),
+      ...afterCallsMs,
     ]);
+  }
+
+  async #refuse(pass: Pass, refusal: Refusal, signal: AbortSignal): Promise<PassResult> {
+    const outcome: Outcome = { kind: "refused", refusal };
+    this.#tellActions(pass, outcome);
+    const statusWaitMs = await this.#steps.writeStatus(pass, outcome, signal);
+    pass.hasStatus = true;
+    await this.#callUrgent(pass, signal);
+    if (statusWaitMs > 0) return { kind: "refused", retryAfterMs: statusWaitMs };
+    if (refusal.isPolled !== true) return { kind: "refused" };
+    return { kind: "done", requeueAfterMs: REFUSED_RETRY_MS };
   }
 
   #tellActions(pass: Pass, outcome: Outcome): void {
@@ -184,55 +200,40 @@ export class Driver {
     if (events !== undefined) this.#options.teller.draft(pass.live, events);
   }
 
-  /**
-   * The delay of the next pass, if this one's calls left work to do. No watch reports their effect,
-   * and a backend may show it late.
-   */
-  #followUp(
-    pass: Pass,
-    done: { readonly hasCalled: boolean; readonly follows: boolean },
-  ): readonly number[] {
+  /** Observes the effect of the pass's calls. Returns the delay of the next pass, if one is due. */
+  async #afterCalls(pass: Pass, done: Work, changed: boolean): Promise<readonly number[]> {
+    const { key, live, plannedAt } = pass;
     const { limits } = this.#options;
-    const key = keyText(pass.key);
-    const hasCallsLeft = (): boolean => (this.#steps.spec.calls?.(pass.plan) ?? []).length > 0;
-    if (done.hasCalled && (done.follows || (hasCallsLeft() && !this.#steps.isReady(pass)))) {
-      return [limits.followUpMs(key, done.follows)];
+    const { spec } = this.#steps;
+    if (!(await this.#steps.observeEffect(pass))) {
+      // The status must come to show changed children, however often `observe` fails.
+      if (changed) limits.endFollowUps(keyText(key));
+      return followUpMs(limits, key, done, undefined);
     }
-    limits.endFollowUps(key);
-    return [];
+    // After a write to a child, the budget for such writes sets the pace.
+    if (changed) return [];
+    const { observed } = pass;
+    const plan = spec.plan(observed, plannedAt, spec.defaults);
+    const wanted = renderChildren(spec, { live, observed, plan });
+    return followUpMs(limits, key, done, { calls: spec.calls?.(plan) ?? [], wanted });
   }
 
-  /**
-   * Runs after the status is written, and returns a failure instead of throwing it, so that a
-   * failing call does not hide a refusal.
-   */
-  async #callUrgent(pass: Pass, signal: AbortSignal): Promise<PassResult | undefined> {
+  /** Runs after the status is written, so that a failing call does not hide a refusal. */
+  async #callUrgent(pass: Pass, signal: AbortSignal): Promise<void> {
     const calls = this.#steps.spec.urgentCalls?.(pass.observed, this.#steps.now());
-    try {
-      await this.#steps.call(calls ?? [], signal);
-      return undefined;
-    } catch (cause) {
-      if (signal.aborted || isPassing(cause)) throw cause;
-      this.#options.teller.failure(pass.live, cause);
-      pass.log.warn("pass failed", { cause: errorMessage(cause) });
-      return { kind: "failed", ...retryOf(cause) };
-    }
+    await this.#steps.call(calls ?? [], signal);
   }
 
   /** True if, after this pass's writes, another pass would render or call something different. */
-  #follows(
-    pass: Pass,
-    done: { readonly rendered: Rendered; readonly calls: readonly unknown[] },
-  ): boolean {
-    const rendered = this.#steps.render(pass);
+  #follows(pass: Pass, done: Work): boolean {
     const calls = this.#steps.spec.calls?.(pass.plan) ?? [];
     if (calls.length > 0 && !isDeepStrictEqual(calls, done.calls)) return true;
-    return !isDeepStrictEqual(rendered, done.rendered);
+    return !isDeepStrictEqual(this.#steps.render(pass), done.wanted);
   }
 
   /** Counts child writes that no edit caused against the limits. Returns how long to wait. */
   #unasked(pass: Pass, changeSet: ChangeSet): number {
-    if (this.#options.controller.writesStatus && isEdited(pass.live)) return 0;
+    if (this.#options.controller.writesStatus !== false && isEdited(pass.live)) return 0;
     const waitMs = this.#options.limits.changedChildren(keyText(pass.key), changeSet);
     if (waitMs > 0) this.#options.contested(pass.key);
     return waitMs;

@@ -1,12 +1,11 @@
-import { isDeepStrictEqual } from "node:util";
-
 import { conditions as types, REASONS } from "#api/meta/index.ts";
 
 import { hasFinalizer, removeFinalizer } from "../finalizers/finalizers.ts";
-import { keyText, type Live } from "../kinds/kind.ts";
+import type { Live } from "../kinds/kind.ts";
+import { followUpMs, type Work } from "./follow-up.ts";
 import type { Pass, PassResult, Steps, StepsOptions } from "./steps.ts";
 import { conditionsOf, retryOf, sooner } from "./steps.ts";
-import type { Finalization, Outcome } from "./types.ts";
+import { labelPrefixOf, type Finalization, type Outcome } from "./types.ts";
 
 const FINALIZING_REQUEUE_MS = 10_000;
 
@@ -47,10 +46,11 @@ export class Ending {
     return Math.max(0, this.#steps.finalizer.timeoutMs - waitedMs);
   }
 
-  /** True if the finalizer is overdue and the status does not say so. */
+  /** True if the finalizer is overdue and the status, or else an Event, has not said so. */
   isSilentlyOverdue(live: Live): boolean {
     if (this.timeLeftMs(live) !== 0) return false;
-    if (!this.#options.controller.writesStatus) return true;
+    const { controller, teller } = this.#options;
+    if (controller.writesStatus === false) return !teller.hasToldOverdue(live);
     const stalled = conditionsOf(live).find(({ type }) => type === types.STALLED);
     return stalled?.reason !== REASONS.CleanupTimedOut;
   }
@@ -67,7 +67,8 @@ export class Ending {
    */
   async pass(pass: Pass, signal: AbortSignal): Promise<PassResult> {
     const { name } = this.#steps.finalizer;
-    const verdict = this.#finalize(pass);
+    const now = this.#steps.now();
+    const verdict = this.#finalize(pass, now);
     const undone = await this.#undo(pass, verdict, signal);
     const { failure, changed = false } = undone;
     let { problem } = undone;
@@ -75,7 +76,7 @@ export class Ending {
       problem = (await this.#cleanUp(pass, signal)) ?? (await this.#unseen(pass, signal));
       if (problem === undefined) return this.#release(pass, name, signal);
     }
-    const followUpMs = problem === undefined ? await this.#followUp(pass, verdict) : [];
+    const afterCallsMs = problem === undefined ? await this.#followUp(pass, verdict, now) : [];
     const overdue = this.timeLeftMs(pass.live) === 0;
     const said =
       problem ??
@@ -90,7 +91,7 @@ export class Ending {
     return sooner(result, [
       ...(statusWaitMs > 0 ? [statusWaitMs] : []),
       ...(changed && verdict.kind === "waiting" ? [0] : []),
-      ...followUpMs,
+      ...afterCallsMs,
     ]);
   }
 
@@ -99,18 +100,20 @@ export class Ending {
     return isDeleted && hasFinalizer(live, this.#steps.finalizer.name);
   }
 
-  #finalize(pass: Pass): Finalization<unknown> {
+  #finalize(pass: Pass, now: Date): Finalization<unknown> {
     const { defaults, finalizer } = this.#steps.spec;
-    return finalizer?.finalize(pass.observed, this.#steps.now(), defaults) ?? DONE;
+    return finalizer?.finalize(pass.observed, now, defaults) ?? DONE;
   }
 
   /** Observes the effect of the verdict's calls. Returns the next pass's delay if they had one. */
-  async #followUp(pass: Pass, verdict: Finalization<unknown>): Promise<readonly number[]> {
-    if (verdict.kind === "done" || (verdict.calls ?? []).length === 0) return [];
-    await this.#steps.observeAgain(pass);
-    const next = this.#finalize(pass);
-    if (isDeepStrictEqual(next, verdict)) return [];
-    return [this.#options.limits.followUpMs(keyText(pass.key), true)];
+  async #followUp(
+    pass: Pass,
+    verdict: Finalization<unknown>,
+    now: Date,
+  ): Promise<readonly number[]> {
+    const done = workOf(verdict);
+    if (done.calls.length === 0 || !(await this.#steps.observeEffect(pass))) return [];
+    return followUpMs(this.#options.limits, pass.key, done, workOf(this.#finalize(pass, now)));
   }
 
   /**
@@ -212,7 +215,7 @@ export class Ending {
 
   /** Counts the children that are neither kept nor still wanted. */
   #leftOver(pass: Pass, wanted: number): number {
-    const keep = `${this.#options.controller.labelPrefix}/prune`;
+    const keep = `${labelPrefixOf(this.#options.controller)}/prune`;
     const inventory = this.#options.applier
       .inventory(this.#steps.parent(pass))
       .filter(({ live }) => live.metadata.annotations?.[keep] !== "Keep");
@@ -234,6 +237,10 @@ export class Ending {
     ownWrites.deleted(informers, this.#steps.kind, { key: pass.key, uid }, pass.key);
     return { kind: "gone" };
   }
+}
+
+function workOf(verdict: Finalization<unknown>): Work {
+  return { calls: verdict.kind === "done" ? [] : (verdict.calls ?? []), wanted: verdict };
 }
 
 /** True if the object stays: for finalizers, a Pod's grace period or a Namespace's content. */

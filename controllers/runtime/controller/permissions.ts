@@ -62,7 +62,7 @@ export function requiredPermissions(controller: AnyController): readonly Permiss
   };
   return [
     { apiGroups: group, resources: [kind.plural], verbs: own, scope },
-    ...(controller.writesStatus ? [status] : []),
+    ...(controller.writesStatus === false ? [] : [status]),
     // blockOwnerDeletion needs this under the admission plugin
     // OwnerReferencesPermissionEnforcement.
     ...(children.length === 0 ? [] : [owner]),
@@ -72,7 +72,7 @@ export function requiredPermissions(controller: AnyController): readonly Permiss
 }
 
 /** True if the framework writes more than the status of the controller's own objects. */
-function changesOwn({ kind, spec, children, writesStatus }: AnyController): boolean {
+function changesOwn({ kind, spec, children, writesStatus = true }: AnyController): boolean {
   // The garbage collector cannot reach these children, so their parent gets a finalizer.
   const isRemote = (child: ChildKind): boolean =>
     child.clusters === "Any" ||

@@ -29,7 +29,7 @@ import { runPass } from "./pass-limit.ts";
 import { WriteLimits } from "./write-limits.ts";
 import type { PassResult } from "./steps.ts";
 import { Teller } from "./tell.ts";
-import type { AnyController, Matters, WatchedKind } from "./types.ts";
+import { labelPrefixOf, type AnyController, type Matters, type WatchedKind } from "./types.ts";
 import { Watchdog } from "./watchdog.ts";
 
 /** A controller, and the services that all controllers of a manager share. */
@@ -90,13 +90,14 @@ export class ControllerRunner {
     this.#options = options;
     this.name = controller.name;
     this.kind = controller.kind;
-    this.controller = controller;
+    this.controller = { writesStatus: true, ...controller };
     this.leaderOnly = controller.spec.leaderOnly ?? true;
     this.#log = options.logger.child({ controller: controller.name });
     this.#primary = informers.want({ kind: controller.kind });
     this.#view = this.#declare();
     this.#targets = openTargets({
       controller,
+      labelPrefix: labelPrefixOf(controller),
       clusters: options.clusters,
       home: this.#view,
       onChild: (change, child) => this.#childChanged(change, child.matters),
@@ -227,7 +228,7 @@ export class ControllerRunner {
   }
 
   #reader(signal: AbortSignal): CacheReader {
-    const { labelPrefix } = this.controller;
+    const labelPrefix = labelPrefixOf(this.controller);
     const remote = (name: string) => remoteView(this.#targets, name, { labelPrefix, signal });
     return new CacheReader(this.#view, signal, labelPrefix, remote);
   }
@@ -239,7 +240,7 @@ export class ControllerRunner {
   /** Asks for every informer that the controller declares and listens to it. */
   #declare(): View {
     const { controller, informers } = this.#options;
-    const { labelPrefix } = controller;
+    const labelPrefix = labelPrefixOf(controller);
     const used: Informer[] = [this.#primary];
     this.#primary.store.subscribe((change) => this.#primaryChanged(change));
     for (const child of controller.children) {
@@ -282,7 +283,7 @@ export class ControllerRunner {
   }
 
   #primaryChanged(change: StoreChange): void {
-    const { writesStatus } = this.controller;
+    const { writesStatus = true } = this.controller;
     const priority = !writesStatus && isUncountedEdit(change) ? "edit" : priorityOf(change);
     const { serves } = this.#options;
     const { matters } = this.#options.controller.spec;
@@ -308,7 +309,7 @@ export class ControllerRunner {
   #childChanged(change: StoreChange, matters: Matters<never> | undefined): void {
     if (!isWorth(change, matters)) return;
     const { kind } = this.kind;
-    const names = stampNames(this.controller.labelPrefix);
+    const names = stampNames(labelPrefixOf(this.controller));
     for (const state of [change.object, change.previous]) {
       const uid = state?.metadata.labels?.[names.ownerUid];
       if (uid !== undefined) {
@@ -330,7 +331,7 @@ export class ControllerRunner {
    * another pass when the cache catches up.
    */
   #childLeftSecondCache(change: StoreChange): void {
-    const label = stampNames(this.controller.labelPrefix).ownerUid;
+    const label = stampNames(labelPrefixOf(this.controller)).ownerUid;
     const before = change.previous?.metadata.labels?.[label];
     if (before === undefined) return;
     if (change.gone || change.object.metadata.labels?.[label] !== before) {

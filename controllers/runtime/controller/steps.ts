@@ -22,7 +22,13 @@ import type { World } from "../base/timers.ts";
 import type { OwnWrites } from "./own-writes.ts";
 import type { WriteLimits } from "./write-limits.ts";
 import type { Teller } from "./tell.ts";
-import type { AnyController, ChangeSet, Outcome, Rendered } from "./types.ts";
+import {
+  labelPrefixOf,
+  type AnyController,
+  type ChangeSet,
+  type Outcome,
+  type Rendered,
+} from "./types.ts";
 
 /** The dependencies of a pass. */
 export interface StepsOptions {
@@ -63,6 +69,10 @@ export interface Pass {
   live: Live;
   observed: unknown;
   plan: unknown;
+  /** The time that `plan` was given. */
+  plannedAt: Date;
+  /** Set once the pass has dealt with the status. A later throw must not overwrite it. */
+  hasStatus?: true;
   /** The message of the error that `act` threw in this pass; set by {@link Steps.callFailed}. */
   callFailure?: string;
 }
@@ -118,12 +128,6 @@ export class Steps {
     return { reason: REASONS.Unreachable, message: pass.callFailure };
   }
 
-  /** True if the cached object has this controller's `Ready=True`. */
-  isReady(pass: Pass): boolean {
-    const live = pass.reader.get(this.kind, pass.key) ?? pass.live;
-    return this.#options.controller.writesStatus && readinessOf(conditionsOf(live)) === "True";
-  }
-
   /**
    * Records a write to the object itself and observes again, as the response may hold a new edit.
    */
@@ -137,9 +141,32 @@ export class Steps {
   /** Observes and plans again, so that the status reflects the pass's own writes. */
   async observeAgain(pass: Pass): Promise<void> {
     const observed = await this.spec.observe(pass.key, pass.reader, this.spec.port);
+    this.plan(pass, observed);
+  }
+
+  /**
+   * Like {@link observeAgain}, but returns false if `observe` throws. The status must still record
+   * that the calls succeeded.
+   */
+  async observeEffect(pass: Pass): Promise<boolean> {
+    let observed: unknown;
+    try {
+      observed = await this.spec.observe(pass.key, pass.reader, this.spec.port);
+    } catch (cause) {
+      if (pass.reader.signal.aborted) throw cause;
+      pass.log.warn("cannot observe the effect of a call", { cause: errorMessage(cause) });
+      return false;
+    }
+    this.plan(pass, observed);
+    return true;
+  }
+
+  /** Gives the pass a new observation, if there is one, and the plan for it. */
+  plan(pass: Pass, observed: unknown): void {
     if (observed === undefined) return;
     pass.observed = observed;
-    pass.plan = this.spec.plan(observed, this.now(), this.spec.defaults);
+    pass.plannedAt = this.now();
+    pass.plan = this.spec.plan(observed, pass.plannedAt, this.spec.defaults);
   }
 
   /**
@@ -147,7 +174,7 @@ export class Steps {
    */
   async writeStatus(pass: Pass, outcome: Outcome, signal: AbortSignal): Promise<number> {
     const toldReason = pass.callFailure === undefined ? undefined : REASONS.Unreachable;
-    if (!this.#options.controller.writesStatus) {
+    if (this.#options.controller.writesStatus === false) {
       this.#warn(pass.live, outcome, toldReason);
       return 0;
     }
@@ -196,13 +223,18 @@ export class Steps {
   /**
    * Writes the status of a pass that could not compute one. Only Ready, Reconciling and Stalled
    * change. The rest keeps its `observedGeneration`, because it describes that older generation.
+   * Returns whether it wrote.
    */
-  async writeFailure(live: Live, outcome: Failure["outcome"], signal: AbortSignal): Promise<void> {
+  async writeFailure(
+    live: Live,
+    outcome: Failure["outcome"],
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const { controller, statusWriter, limits, teller } = this.#options;
     const { reason } = outcome;
-    if (!controller.writesStatus) {
+    if (controller.writesStatus === false) {
       this.#warn(live, outcome, reason);
-      return;
+      return false;
     }
     const previous = conditionsOf(live);
     const conditions = failureConditions({
@@ -211,11 +243,10 @@ export class Steps {
       generation: live.metadata.generation ?? 0,
       now: this.now(),
       escapeAnnotation: this.finalizer.escapeAnnotation,
-      keepsReady: this.spec.keepsReady === "IfPassesFail",
+      keepsReady: this.spec.keepsReady === true,
     });
-    if (conditions === undefined) return;
-    const before = (live as { readonly status?: object }).status;
-    const status = { observedGeneration: 0, ...before, conditions };
+    if (conditions === undefined) return false;
+    const status = await statusWriter.withSummary(live, conditions, signal);
     const changesReady = readinessOf(previous) !== readinessOf(conditions);
     const written = await statusWriter.write(live, status, {
       signal,
@@ -223,6 +254,7 @@ export class Steps {
       mayWrite: (paths) => limits.mayWriteStatus(keyText(keyOf(live)), paths, changesReady),
     });
     if (written === "written") teller.conditions(live, previous, conditions, reason);
+    return written === "written";
   }
 
   /** Reports an outcome as an Event, for a controller that writes no status. */
@@ -234,7 +266,7 @@ export class Steps {
   /** The drafts, without `Ready=True` if a call of the pass has failed. */
   #afterCalls(pass: Pass, drafts: readonly ConditionDraft[]): readonly ConditionDraft[] {
     const message = pass.callFailure;
-    if (message === undefined || this.spec.keepsReady !== undefined) return drafts;
+    if (message === undefined || this.spec.keepsReady === true) return drafts;
     return drafts.map((draft) =>
       draft.type === types.READY && draft.status === "True"
         ? { type: types.READY, status: "False", reason: REASONS.Unreachable, message }
@@ -259,7 +291,7 @@ export class Steps {
     return {
       kind: this.kind,
       object: pass.live,
-      labelPrefix: this.#options.controller.labelPrefix,
+      labelPrefix: labelPrefixOf(this.#options.controller),
     };
   }
 
@@ -302,9 +334,10 @@ function valueAt(object: unknown, path: string): unknown {
 }
 
 /** The controller's own finalizer, or the framework's for children that only we can delete. */
-export function finalizerOf({ labelPrefix, spec }: AnyController): HeldFinalizer {
+export function finalizerOf(controller: AnyController): HeldFinalizer {
+  const labelPrefix = labelPrefixOf(controller);
   return (
-    spec.finalizer ?? {
+    controller.spec.finalizer ?? {
       name: `${labelPrefix}/children`,
       escapeAnnotation: `${labelPrefix}/abandon`,
       timeoutMs: CLEANUP_MS,

@@ -31,6 +31,8 @@ const HARMLESS: ReadonlySet<string> = new Set([
  */
 export class Teller {
   readonly #events: EventRecorder;
+  /** The uids of the objects without a status whose overdue finalizer was reported. */
+  readonly #overdue = new Set<string>();
 
   constructor(events: EventRecorder) {
     this.#events = events;
@@ -103,11 +105,17 @@ export class Teller {
     toldReason?: string,
   ): void {
     const stalled = conditions.find(({ type }) => type === types.STALLED);
+    if (stalled?.reason === REASONS.CleanupTimedOut) this.#overdue.add(regarding.metadata.uid);
     const hasFailed = outcome.kind === "failed" && !HARMLESS.has(outcome.reason);
     const told = stalled ?? (hasFailed ? outcome : undefined);
     if (told === undefined || told.reason === toldReason) return;
     const { reason, message: note } = told;
     this.#record(regarding, { type: "Warning", reason, action: "Reconcile", note });
+  }
+
+  /** True if {@link trouble} has reported that the object's finalizer is overdue. */
+  hasToldOverdue(regarding: Live): boolean {
+    return this.#overdue.has(regarding.metadata.uid);
   }
 
   /** Records the Events that the controller drafted. */
@@ -134,6 +142,7 @@ export class Teller {
 
   /** Drops the Event state of a deleted object. */
   forget(uid: string): void {
+    this.#overdue.delete(uid);
     this.#events.forget(uid);
   }
 

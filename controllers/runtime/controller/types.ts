@@ -401,12 +401,10 @@ export interface Controller<
   /** If false, the controller runs on every replica, not only the leader, and must not write. */
   readonly leaderOnly?: boolean;
   /**
-   * By default, an object whose pass throws is not ready. With `IfCallsFail`, `computeStatus` alone
-   * decides after `act` has thrown: for objects that keep serving while their upkeep fails. With
-   * `IfPassesFail`, other throws and timeouts also set only `Reconciling`: for objects whose
-   * `Ready=False` makes other programs fail over.
+   * Set it for objects that keep serving while their upkeep fails. A throw or a timeout then shows
+   * in `Reconciling`, and only `computeStatus` ends `Ready=True`.
    */
-  readonly keepsReady?: "IfCallsFail" | "IfPassesFail";
+  readonly keepsReady?: boolean;
 
   /**
    * Reads everything that the pass needs, and writes nothing. Returns undefined if there is nothing
@@ -433,8 +431,8 @@ export interface Controller<
   urgentCalls?(observed: Observed, now: Date): readonly Call[];
   /**
    * Makes these calls in order. Each is idempotent; results come back through `observe` only, which
-   * runs again afterwards. Calls that are still planned then are repeated with backoff, unless the
-   * object is ready.
+   * runs again afterwards. If only new calls are planned then, another pass follows, up to 8 times
+   * in a row. To wait for a late effect, use `requeueAfterMs`.
    */
   act?(calls: readonly Call[], port: Port, signal: AbortSignal): Promise<void>;
   /**
@@ -465,12 +463,17 @@ export interface AnyController {
   readonly fieldManager: string;
   readonly children: readonly ChildKind[];
   readonly permissions: readonly PermissionRule[];
-  /** See {@link Controller.labelPrefix}. */
-  readonly labelPrefix: string;
-  /** False if the controller was declared without `computeStatus`. */
-  readonly writesStatus: boolean;
+  /** False if the controller was declared without `computeStatus`; true by default. */
+  readonly writesStatus?: boolean;
+  /** True if the controller was declared without `observe`, and so skips no object. */
+  readonly observesAll?: boolean;
   /** The controller with its type parameters erased. Only the driver uses it. */
   readonly spec: Controller<object, unknown, unknown, object, unknown, unknown, unknown>;
+}
+
+/** The controller's {@link Controller.labelPrefix}, or the default. */
+export function labelPrefixOf({ kind, spec }: AnyController): string {
+  return spec.labelPrefix ?? kind.group;
 }
 
 /**

@@ -105,7 +105,7 @@ export class Watchdog {
       const key = keyOf(live);
       if (driver.ending.isEscaped(live)) {
         this.#running.get(keyText(key))?.interrupt();
-        await this.#attempt(key, () => driver.escape(key, signal));
+        await this.#attempt(key, () => driver.escape(key, signal).then(() => true));
       } else if (driver.ending.isSilentlyOverdue(live)) {
         const cause = new Error("the cleanup waits for a reconcile that has not ended");
         await this.#attempt(key, () => driver.reportFailure(key, cause, signal));
@@ -114,11 +114,11 @@ export class Watchdog {
   }
 
   /** Makes a write, and returns whether it succeeded. The next round repeats one that failed. */
-  async #attempt(key: ObjectKey, write: () => Promise<unknown>): Promise<boolean> {
+  async #attempt(key: ObjectKey, write: () => Promise<boolean>): Promise<boolean> {
     if (this.#signal === undefined) return false;
     try {
-      await write();
-      this.#options.wake(key);
+      // A pass after a report that changed nothing would only defeat the backoff.
+      if (await write()) this.#options.wake(key);
       return true;
     } catch (cause) {
       const fields = { object: keyText(key), cause: errorMessage(cause) };

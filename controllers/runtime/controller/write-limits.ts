@@ -1,4 +1,4 @@
-import { backoffMs, type Clock, type Logger } from "#api/base/index.ts";
+import type { Clock, Logger } from "#api/base/index.ts";
 
 import type { Metrics } from "../base/metrics.ts";
 import { Budget, type BudgetPolicy } from "../queue/budget.ts";
@@ -20,10 +20,6 @@ const CALLS: BudgetPolicy = { burst: 30, refillMs: 2_000 };
  * The budget for passes that recreate children. It lasts about ten seconds, longer than watch lag.
  */
 const REMADE: BudgetPolicy = { burst: 15, refillMs: 60_000 };
-/** The pauses between passes whose calls succeed but leave more calls to make. */
-const FOLLOW_UP = { baseMs: 250, maxMs: 300_000 };
-/** This many such passes follow each other at once, as long as the calls differ. */
-const STEPS_AT_ONCE = 8;
 const DOUBT_EVERY_MS = 300_000;
 const SOON_MS = 1_000;
 const WARN_EVERY_MS = 300_000;
@@ -59,8 +55,8 @@ export class WriteLimits {
   readonly #warnings = new Map<string, { readonly atMs: number; readonly hasPaths: boolean }>();
   /** When each object's grace period began. {@link graceLeftMs} sets and resets it. */
   readonly #graceSinceMs = new Map<string, number>();
-  /** The follow-ups of each object since it was edited or last had nothing to call. */
-  readonly #followUps = new Map<string, { steps: number; pauses: number }>();
+  /** The follow-ups of each object since it was edited or last needed none. */
+  readonly #followUps = new Map<string, number>();
 
   constructor(options: WriteLimitsOptions) {
     this.#options = options;
@@ -134,18 +130,14 @@ export class WriteLimits {
     return false;
   }
 
-  /**
-   * The delay of the pass after one whose calls left work to do. `isProgress` means that the work
-   * differs. It cannot always count, because calls with a time or a nonce differ forever.
-   */
-  followUpMs(key: string, isProgress: boolean): number {
-    const count = this.#followUps.get(key) ?? { steps: 0, pauses: 0 };
+  /** Counts a pass whose calls ask for another pass. Returns how many did so in a row. */
+  countFollowUp(key: string): number {
+    const count = (this.#followUps.get(key) ?? 0) + 1;
     this.#followUps.set(key, count);
-    if (isProgress && count.steps++ < STEPS_AT_ONCE) return 0;
-    return backoffMs(FOLLOW_UP, count.pauses++);
+    return count;
   }
 
-  /** Resets the backoff of {@link followUpMs}. */
+  /** Resets the count of {@link countFollowUp}. */
   endFollowUps(key: string): void {
     this.#followUps.delete(key);
   }

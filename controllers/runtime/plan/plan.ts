@@ -18,7 +18,14 @@ import { stampNames, type Parent } from "../apply/stamp.ts";
 import { CacheReader } from "../cache/reader.ts";
 import { computeConditions } from "../conditions/conditions.ts";
 import { finalizerOf, isHeld, renderChildren } from "../controller/steps.ts";
-import type { AnyController, Change, Child, Outcome, Refusal } from "../controller/types.ts";
+import {
+  labelPrefixOf,
+  type AnyController,
+  type Change,
+  type Child,
+  type Outcome,
+  type Refusal,
+} from "../controller/types.ts";
 import { KINDS } from "../kinds/builtin.ts";
 import type { Kind, KubeObject, Live, ObjectKey } from "../kinds/kind.ts";
 import { describeObject, isOfKind, keyOf, keyText, kindId, parseKey } from "../kinds/kind.ts";
@@ -204,7 +211,7 @@ class PlanRun {
       outcome = { kind: "held", ...rendered.held };
       this.#waits.set(id, { ...about, ...summaryOf(rendered.held) });
     } else {
-      const parent: Parent = { kind, object: live, labelPrefix: controller.labelPrefix };
+      const parent: Parent = { kind, object: live, labelPrefix: labelPrefixOf(controller) };
       if (isHeld(spec, parent, { observed, rendered })) await this.#hold(controller, live);
       outcome = await this.#children(id, controller, parent, rendered);
       if (outcome.kind === "refused" && spec.explain !== undefined) {
@@ -214,7 +221,8 @@ class PlanRun {
     }
     const calls = outcome.kind === "applied" ? (spec.calls?.(plan) ?? []) : [];
     if (calls.length > 0) this.#calls.set(id, { ...about, calls });
-    if (controller.writesStatus) await this.#predictStatus(controller, keyOf(live), outcome);
+    if (controller.writesStatus !== false)
+      await this.#predictStatus(controller, keyOf(live), outcome);
   }
 
   async #children(
@@ -332,7 +340,7 @@ class PlanRun {
   async #orphans(kind: Kind, gone: Live): Promise<void> {
     for (const controller of this.#options.controllers) {
       if (kindId(controller.kind) !== kindId(kind)) continue;
-      const parent: Parent = { kind, object: gone, labelPrefix: controller.labelPrefix };
+      const parent: Parent = { kind, object: gone, labelPrefix: labelPrefixOf(controller) };
       await this.#prune(controller, parent, this.#context(controller), []);
     }
   }
@@ -408,7 +416,7 @@ class PlanRun {
     const { controllers } = this.#options;
     for (const controller of controllers) {
       if (kindId(controller.kind) === kindId(kind)) this.#enqueue(controller, keyOf(live));
-      const names = stampNames(controller.labelPrefix);
+      const names = stampNames(labelPrefixOf(controller));
       const owner = live.metadata.annotations?.[names.owner];
       if (owner?.startsWith(`${controller.kind.kind}/`) === true) {
         this.#enqueue(controller, parseKey(owner.slice(controller.kind.kind.length + 1)));
@@ -454,12 +462,12 @@ class PlanRun {
   }
 
   #reader(controller: AnyController): CacheReader {
-    return new CacheReader(this.#world.view(controller), this.#signal, controller.labelPrefix);
+    return new CacheReader(this.#world.view(controller), this.#signal, labelPrefixOf(controller));
   }
 
   #isServed(kind: Kind): boolean {
     return this.#options.controllers.some(
-      (one) => one.writesStatus && kindId(one.kind) === kindId(kind),
+      (one) => one.writesStatus !== false && kindId(one.kind) === kindId(kind),
     );
   }
 

@@ -8,7 +8,7 @@ import { ownerIndex, ownerIndexValues, viewOf, type View } from "../cache/reader
 import { Store } from "../cache/store.ts";
 import type { Client } from "../client/client.ts";
 import { compileSelector } from "../client/paths.ts";
-import type { AnyController, WatchedKind } from "../controller/types.ts";
+import { labelPrefixOf, type AnyController, type WatchedKind } from "../controller/types.ts";
 import type { Kind, KubeObject, Live, ObjectKey } from "../kinds/kind.ts";
 import { keyOf, keyText, kindId } from "../kinds/kind.ts";
 import type { LiveState } from "./live-state.ts";
@@ -48,7 +48,7 @@ export class PlanWorld {
 
   /** Reads everything that this controller declares. */
   async load(controller: AnyController): Promise<void> {
-    const { labelPrefix } = controller;
+    const labelPrefix = labelPrefixOf(controller);
     const used: PlanInformer[] = [];
     for (const declared of declaredBy(controller)) used.push(await this.#informer(declared));
     for (const informer of used) {
@@ -168,7 +168,7 @@ export function declaredBy(controller: AnyController): readonly Declared[] {
     { kind, labelSelector: "", metadataOnly: false },
     ...children.map((child) => ({
       kind: child.kind,
-      labelSelector: stampNames(controller.labelPrefix).ownerUid,
+      labelSelector: stampNames(labelPrefixOf(controller)).ownerUid,
       metadataOnly: child.metadataOnly ?? false,
     })),
     ...(spec.watches ?? []).map(({ kind: watched, labelSelector = "", metadataOnly, wakes }) => ({

@@ -7,7 +7,7 @@ import { haltAt, present, type Halt } from "#controllers/objects/index.ts";
 
 import { renderDeletion } from "../render/deletion.ts";
 import type { Asked, BucketDeletion, Ending, S3Call, Stored, Trouble } from "./model.ts";
-import { bytesOf, isSameJson } from "./model.ts";
+import { bytesOf, isSameJson, READ_BACK_MS } from "./model.ts";
 
 /**
  * A CORS origin: no path, and a scheme unless a wildcard replaces it. Sandboxed pages send "null".
@@ -79,6 +79,7 @@ export function finalizeBucket({ bucket, recorded }: ObservedBucket, namespace: 
     reason: REASONS.Deleting,
     message: "the bucket is being deleted",
     calls: [{ kind: "delete-bucket", store, name, owner }],
+    requeueAfterMs: READ_BACK_MS,
   };
 }
 

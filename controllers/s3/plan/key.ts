@@ -11,7 +11,7 @@ import type { S3BucketReport, S3Grant, S3KeyReport } from "#api/workload/s3/s3-a
 
 import { renderKeySecret } from "../render/key-secret.ts";
 import type { Asked, Ending, S3Call, Stored, Trouble } from "./model.ts";
-import { accessKeyIdOf, isSameJson } from "./model.ts";
+import { accessKeyIdOf, isSameJson, READ_BACK_MS } from "./model.ts";
 
 /** The Secret that has a key's name. `owned`: by this S3Key, or by an earlier one of its name. */
 export type KeySecret =
@@ -92,6 +92,7 @@ export function finalizeKey({ key, recorded, hasStore }: ObservedKey): Ending {
     reason: REASONS.Deleting,
     message: "the key is being revoked",
     calls: [{ kind: "delete-key", store: key.spec.store, id: accessKeyIdOf(key.metadata.uid) }],
+    requeueAfterMs: READ_BACK_MS,
   };
 }
 

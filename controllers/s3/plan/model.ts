@@ -77,7 +77,11 @@ export type Ending =
   | (Trouble & {
       readonly kind: "waiting";
       readonly calls?: readonly S3Call[];
+      readonly requeueAfterMs?: number;
     });
+
+/** The effect of a call is read back after this time. */
+export const READ_BACK_MS = 250;
 
 /** Names of a store's parts. Its account is shared, and other children have the store's name. */
 export function storeNames(store: string): {

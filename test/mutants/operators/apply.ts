@@ -30,9 +30,9 @@ export const APPLY_MUTANTS: readonly Mutant[] = [
     id: "prune-when-refused",
     breaks: "an edit that is refused takes the running children away",
     file: DRIVER,
-    find: '      outcome = { kind: "refused", refusal: rendered.refused };\n',
+    find: '    const outcome: Outcome = { kind: "refused", refusal };\n',
     replace:
-      '      outcome = { kind: "refused", refusal: rendered.refused };\n' +
+      '    const outcome: Outcome = { kind: "refused", refusal };\n' +
       "      await this.#options.applier.apply(this.#steps.parent(pass), [], signal);\n",
     killers: [inRunner("refusals invalid input stalls, touches nothing and heals")],
   },

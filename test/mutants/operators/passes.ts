@@ -16,8 +16,8 @@ export const PASS_MUTANTS: readonly Mutant[] = [
     id: "call-not-observed",
     breaks: "the status ignores the effect of a call",
     file: DRIVER,
-    find: "if (changed || hasCalled) await",
-    replace: "if (changed) await",
+    find: "hasCalled ? await",
+    replace: "hasCalled && changed ? await",
     killers: [
       inBackend("after a successful call the status shows its effect, and an Event reports it"),
     ],

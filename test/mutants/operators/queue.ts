@@ -196,7 +196,7 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
     id: "own-write-hides-more-work",
     breaks: "what follows from a pass's own writes waits for somebody else's change",
     file: "controllers/runtime/controller/driver.ts",
-    find: "    const follows = (changed || hasCalled) && this.#follows(pass, { rendered, calls });\n",
+    find: "    const follows = changed && this.#follows(pass, done);\n",
     replace: "    const follows = changed && rendered === calls;\n",
     killers: [
       inRestless(

@@ -5,7 +5,6 @@ import { testsOf } from "../killer.ts";
 
 const CONDITIONS = "controllers/runtime/conditions/conditions.ts";
 const WRITER = "controllers/runtime/conditions/status-writer.ts";
-const DRIVER = "controllers/runtime/controller/driver.ts";
 const STEPS = "controllers/runtime/controller/steps.ts";
 const inConditions = testsOf("controllers/runtime/conditions/conditions.test.ts");
 const inRunner = testsOf("controllers/runtime/controller/runner.test.ts");
@@ -85,9 +84,9 @@ export const STATUS_MUTANTS: readonly Mutant[] = [
   {
     id: "status-of-before-the-write",
     breaks: "the status tells what was there before the pass wrote",
-    file: DRIVER,
-    find: "    if (changed || hasCalled) await this.#steps.observeAgain(pass);\n",
-    replace: "",
+    file: STEPS,
+    find: "    if (observed === undefined) return;\n",
+    replace: "    if (pass.observed !== undefined) return;\n",
     killers: [
       inRunner(
         "a controller on an API server brings an object to Ready with one request per child and one for status",

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 
 import { stampNames } from "../../apply/stamp.ts";
 import { collectionPath, objectPath } from "../../client/paths.ts";
-import type { AnyController } from "../../controller/types.ts";
+import { labelPrefixOf, type AnyController } from "../../controller/types.ts";
 import { keyText } from "../../kinds/kind.ts";
 import { keyOfStored } from "../fake-storage.ts";
 import type { SimProcess } from "./process.ts";
@@ -37,7 +37,9 @@ export class Schedule {
       const { uid, labels, ownerReferences = [] } = stored.object.metadata;
       const owners = [
         ...ownerReferences.map((owner) => owner.uid),
-        ...world.controllers.flatMap((one) => labels?.[stampNames(one.labelPrefix).ownerUid] ?? []),
+        ...world.controllers.flatMap(
+          (one) => labels?.[stampNames(labelPrefixOf(one)).ownerUid] ?? [],
+        ),
       ];
       if (![uid, ...owners].some((one) => this.#uids.has(one))) return;
       this.#uids.add(uid);

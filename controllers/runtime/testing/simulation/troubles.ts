@@ -32,8 +32,9 @@ export function troubleOf({ object }: Stored): string | undefined {
 export function troublesOf(sim: SimWorld): readonly string[] {
   const troubles = sim.controllers.flatMap((controller) =>
     sim.server.storage.list(controller.kind).flatMap((stored) => {
-      const own = controller.writesStatus ? troubleOf(stored) : deletionOf(controller, stored);
-      if (controller.writesStatus && own === undefined) return [];
+      const own =
+        controller.writesStatus === false ? deletionOf(controller, stored) : troubleOf(stored);
+      if (controller.writesStatus !== false && own === undefined) return [];
       return [own, failureOf(sim, controller, stored)].filter((one) => one !== undefined);
     }),
   );

@@ -101,7 +101,7 @@ export class SimWorld {
   /** True if a controller writes the status of this kind. */
   hasOurStatus(kind: KindId): boolean {
     const isOfKind = (one: KindId): boolean => one.group === kind.group && one.kind === kind.kind;
-    return this.controllers.some((one) => one.writesStatus && isOfKind(one.kind));
+    return this.controllers.some((one) => one.writesStatus !== false && isOfKind(one.kind));
   }
 
   /** How long a standby waits for a leader that is gone. */

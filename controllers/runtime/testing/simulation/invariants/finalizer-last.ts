@@ -1,5 +1,5 @@
 import { stampNames } from "../../../apply/stamp.ts";
-import type { AnyController } from "../../../controller/types.ts";
+import { labelPrefixOf, type AnyController } from "../../../controller/types.ts";
 import { kindId } from "../../../kinds/kind.ts";
 import type { Stored } from "../../fake-storage.ts";
 import type { Invariant } from "../types.ts";
@@ -15,7 +15,7 @@ function leftBehind(
   controller: AnyController,
   { object }: Stored,
 ): readonly string[] {
-  const names = stampNames(controller.labelPrefix);
+  const names = stampNames(labelPrefixOf(controller));
   const { uid } = object.metadata;
   return controller.children.flatMap((child) =>
     world.server.storage.list(child.kind).flatMap((left) => {

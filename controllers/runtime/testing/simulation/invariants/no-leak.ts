@@ -1,4 +1,5 @@
 import { stampNames } from "../../../apply/stamp.ts";
+import { labelPrefixOf } from "../../../controller/types.ts";
 import { FOREGROUND, ORPHAN, type StoredMeta } from "../../fake-storage.ts";
 import type { Invariant } from "../types.ts";
 import type { SimWorld } from "../world.ts";
@@ -38,7 +39,7 @@ export const noLeak: Invariant<SimWorld> = {
     return () => {
       const isOrphaned = ({ uid: own, ownerReferences = [] }: StoredMeta): boolean =>
         orphans.has(own) && ownerReferences.length === 0;
-      const prefixes = new Set(world.controllers.map(({ labelPrefix }) => labelPrefix));
+      const prefixes = new Set(world.controllers.map(labelPrefixOf));
       const stamps = [...prefixes].map(stampNames);
       for (const { kind, stored } of world.server.storage.all()) {
         const { name, labels, annotations } = stored.object.metadata;

@@ -1,4 +1,5 @@
 import { stampNames } from "../../../apply/stamp.ts";
+import { labelPrefixOf } from "../../../controller/types.ts";
 import { kindId } from "../../../kinds/kind.ts";
 import type { StoredMeta } from "../../fake-storage.ts";
 import { sameJson, type Json } from "../../json.ts";
@@ -25,7 +26,7 @@ export const userFieldsUntouched: Invariant<SimWorld> = {
       if (!ours.has(kindId(kind))) return;
       const { annotations = {}, name } = previous.object.metadata;
       const rendered = world.controllers.some(
-        (one) => annotations[stampNames(one.labelPrefix).owner] !== undefined,
+        (one) => annotations[stampNames(labelPrefixOf(one)).owner] !== undefined,
       );
       if (rendered || sameJson(usersPart(previous.object), usersPart(stored.object))) return;
       violated(`${kind.kind} ${name} was changed by an operator`);

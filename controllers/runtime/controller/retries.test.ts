@@ -1,0 +1,157 @@
+// Tests that calls, failures and their reports cause no needless passes and status changes.
+
+import { afterEach, expect, it, jest } from "@jest/globals";
+
+import { sleep, whenAborted } from "../base/timers.ts";
+import { KINDS } from "../kinds/builtin.ts";
+import type { Live } from "../kinds/kind.ts";
+import type { RunningManager, Widget } from "../testing/widgets.ts";
+import { inShop, WIDGET, widget, widgetWorld } from "../testing/widgets.ts";
+import { defineController, type ControllerDeclaration } from "./define.ts";
+
+const READY = { type: "Ready", status: "True", reason: "Done", message: "" } as const;
+const computeStatus = () => ({
+  fields: { text: "a" },
+  conditions: [READY, { ...READY, type: "Synced" }],
+});
+const fail = (): never => {
+  throw new Error("the API answered 503");
+};
+const finalizer = { name: "a.io/a", timeoutMs: 1_000, escapeAnnotation: "a.io/b", finalize: fail };
+
+let running: RunningManager | undefined;
+
+afterEach(() => running?.stop());
+
+function setUp(
+  members: Partial<ControllerDeclaration<Widget, Live<Widget>, unknown, object, unknown>>,
+) {
+  const world = widgetWorld();
+  const { server, clock } = world;
+  const edit = (text: string) => server.userApply(WIDGET, widget("w", { text }));
+  edit("a");
+  running = world.run([defineController({ name: "a", kind: WIDGET, ...members })]);
+  const status = () => server.read(WIDGET, inShop("w"))?.status;
+  const holding = () =>
+    status()
+      ?.conditions?.filter((one) => one.status === "True")
+      .map(({ type }) => type)
+      .toSorted();
+  const notes = () =>
+    server
+      .readAll(KINDS.Event)
+      .map(({ note }) => note)
+      .join();
+  return { server, clock, manager: running.manager, edit, status, holding, notes };
+}
+
+it("a call that holds the time is made once", async () => {
+  const act = jest.fn(async (): Promise<void> => {
+    await sleep(clock, 5);
+  });
+  const { clock } = setUp({ plan: (_object, now) => now, calls: (now) => [now], act });
+  await clock.advance(60_000);
+  expect(act).toHaveBeenCalledTimes(1);
+});
+
+it("a call counts although the observation after it throws", async () => {
+  const probe = jest.fn();
+  const act = jest.fn(() => Promise.resolve(void probe.mockImplementationOnce(fail)));
+  const { clock, holding } = setUp({
+    observe(key, reader) {
+      probe();
+      return reader.get(WIDGET, key);
+    },
+    plan: ({ status }) => status?.observedGeneration,
+    calls: (generation) => (generation === 1 ? [] : ["reload"]),
+    act,
+    computeStatus,
+  });
+  await clock.advance(60_000);
+  expect(act).toHaveBeenCalledTimes(1);
+  expect(holding()).toEqual(["Ready", "Synced"]);
+});
+
+it("a call that times out backs off, and respects keepsReady", async () => {
+  const hang = jest.fn((signal: AbortSignal) => whenAborted(signal).then(fail));
+  const { clock, edit, holding } = setUp({
+    timeoutMs: 5_000,
+    keepsReady: true,
+    plan: ({ spec }) => spec.text,
+    calls: (text) => (text === "a" ? [] : [text]),
+    act: (_calls, _port, signal) => hang(signal),
+    computeStatus,
+  });
+  await clock.advance(100);
+  edit("b");
+  await clock.advance(600_000);
+  expect(hang.mock.calls.length).toBeLessThan(25);
+  expect(holding()).toEqual(["Ready", "Reconciling", "Synced"]);
+});
+
+it("a throw after the status is written leaves it alone", async () => {
+  const { server, clock, notes } = setUp({ computeStatus, requeueAfterMs: fail });
+  await clock.advance(10_000);
+  expect(server.log.filter(({ path }) => path.endsWith("/status"))).toHaveLength(1);
+  expect(notes()).toContain("503");
+});
+
+it("a failure keeps our status fields, and takes none from other managers", async () => {
+  const { clock, manager, edit, status, holding } = setUp({
+    plan: ({ spec }) => spec.text === "a" || fail(),
+    computeStatus,
+  });
+  const applyAsOther = (fields: object) => {
+    const object = {
+      apiVersion: "example.io/v1",
+      kind: "Widget",
+      metadata: inShop("w"),
+      status: fields,
+    };
+    return manager.clusters.home.client.apply(WIDGET, object, {
+      fieldManager: "other",
+      subresource: "status",
+    });
+  };
+  await clock.advance(100);
+  const conditions = [{ ...status()?.conditions?.[0], type: "Audited" }];
+  edit("b");
+  await applyAsOther({ auditor: "x", conditions });
+  await clock.advance(100);
+  edit("c");
+  await clock.advance(100);
+  expect(holding()).toEqual(["Audited", "Reconciling", "Synced"]);
+  await applyAsOther({});
+  expect(holding()).toEqual(["Reconciling", "Synced"]);
+  expect(status()).not.toHaveProperty("auditor");
+  expect(status()?.text).toBe("a");
+});
+
+it("an overdue finalizer is not blamed on the slow pass of another object", async () => {
+  const { server, clock, notes } = setUp({
+    async observe(key, reader) {
+      if (key.name === "slow") await whenAborted(reader.signal);
+      return reader.get(WIDGET, key);
+    },
+    finalizer,
+  });
+  await clock.advance(100);
+  server.userDelete(WIDGET, inShop("w"));
+  server.userApply(WIDGET, widget("slow", { text: "a" }));
+  await clock.advance(30_000);
+  expect(notes()).toContain(finalizer.escapeAnnotation);
+  expect(notes()).not.toContain("has not ended");
+});
+
+it("a finalizer times out although observe skips its object", async () => {
+  const { server, clock, holding } = setUp({
+    observe: (_key, reader) =>
+      reader.list(WIDGET).find(({ metadata }) => metadata.deletionTimestamp === undefined),
+    computeStatus,
+    finalizer,
+  });
+  await clock.advance(100);
+  server.userDelete(WIDGET, inShop("w"));
+  await clock.advance(2_000);
+  expect(holding()).toContain("Stalled");
+});
