@@ -20,6 +20,8 @@ export interface ApiResponse {
   readonly status: number;
   /** `Retry-After` in milliseconds, if the server sent one. */
   readonly retryAfterMs?: number;
+  /** The `Date` header, if the server sent one. */
+  readonly date?: string;
   /** Decoded JSON; a string where it was no JSON. */
   readonly body: unknown;
   /** The size of the received body in bytes. */

@@ -65,11 +65,13 @@ export class UndiciTransport implements Transport {
         limit,
       );
       const bytes = response.body;
+      const { date } = response.headers;
       if (response.statusCode === 401) this.#options.credentials.invalidate("Refused");
       return {
         status: response.statusCode,
         ...retryAfter(response),
         body: decodeBody(bytes),
+        ...(typeof date === "string" ? { date } : {}),
         bytes: bytes.length,
         sentBytes: typeof options.body === "string" ? Buffer.byteLength(options.body) : 0,
       };

@@ -1,4 +1,5 @@
 import { assert, errorMessage, type Logger } from "#api/base/index.ts";
+import type { KindId } from "#api/meta/index.ts";
 import { collectDefaultMetrics, type Registry } from "prom-client";
 
 import type { InformerRequest } from "../cache/informers.ts";
@@ -31,11 +32,13 @@ export interface Runnable {
   readonly leaderOnly: boolean;
   /** Runs until `signal` aborts; a rejection before that ends the manager. */
   run(signal: AbortSignal): Promise<void>;
-  /**
-   * For a server that the API server calls: the reasons why it cannot serve; empty if it can. They
-   * decide `/readyz` in place of the caches, which may fill only once the pod gets such calls.
-   */
+  /** The reasons why the component cannot serve, for `/readyz`; empty if it can. */
   readonly readiness?: () => readonly string[];
+  /**
+   * The kinds that the component converts for the API server. `/readyz` ignores their caches in
+   * every version, because those may fill only once the pod is ready.
+   */
+  readonly converts?: readonly KindId[];
 }
 
 /** Read access to the caches for code that is not a controller. */
@@ -392,7 +395,10 @@ export class Manager {
       ...health,
       logger,
       illness: () => loop.problem,
-      problems: () => this.#problems(),
+      problems: () => [
+        ...this.#runnables.flatMap((one) => one.readiness?.() ?? []),
+        ...this.#cacheProblems(),
+      ],
       metrics: async () => {
         return {
           contentType: this.#metrics.registry.contentType,
@@ -404,10 +410,12 @@ export class Manager {
     this.#kill.signal.addEventListener("abort", stopLoop, { once: true });
   }
 
-  #problems(): readonly string[] {
-    const checks = this.#runnables.flatMap(({ readiness }) => readiness ?? []);
-    if (checks.length > 0) return checks.flatMap((check) => check());
-    const waiting = this.clusters.home.informers.all.filter((informer) => !informer.synced);
+  #cacheProblems(): readonly string[] {
+    const converted = this.#runnables.flatMap(({ converts }) => converts ?? []);
+    const waiting = this.clusters.home.informers.all.filter(
+      ({ kind, synced }) =>
+        !synced && !converted.some((one) => one.group === kind.group && one.plural === kind.plural),
+    );
     const overMs =
       this.#world.clock.monotonicMs() -
       (this.#startedAtMs ?? 0) -

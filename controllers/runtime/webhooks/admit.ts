@@ -43,6 +43,7 @@ export function admit(
     return { object, warnings, denial: denialOf(admission, object, faults) };
   } catch (cause: unknown) {
     const message = `"${step}" of ${admission.kind.kind} failed: ${errorMessage(cause)}`;
+    if (failedBefore(admission, step, object, context)) return { object, warnings: [message] };
     return { ...unchanged, denial: { code: 500, reason: "InternalError", message } };
   }
 }
@@ -69,26 +70,61 @@ function defaulted(admission: Admission, object: Document, context: Context): Do
   throw new TypeError("it must return the whole object");
 }
 
+function validated(
+  admission: Admission,
+  object: Document,
+  context: Context,
+): readonly FieldProblem[] {
+  const found = admission.validate?.(structuredClone(object), structuredClone(context));
+  if (found?.length === undefined) throw new TypeError("it must return a list of problems");
+  return found;
+}
+
+/** Undefined if a call for the stored object throws, which is not the writer's fault. */
+function attempt<T>(call: () => T): T | undefined {
+  try {
+    return call();
+  } catch {
+    return undefined;
+  }
+}
+
+/** The stored object, if the write changes only its metadata. */
+function storedIfSame(
+  admission: Admission,
+  object: Document,
+  context: Context,
+): Document | undefined {
+  const { old } = context;
+  if (old === undefined) return undefined;
+  // Defaults that are newer than the stored object are not the writer's change.
+  return [attempt(() => defaulted(admission, old, context)), old].find(
+    (one) => one !== undefined && isDeepStrictEqual(contentOf(one), contentOf(object)),
+  );
+}
+
+/** True if a write changes only metadata, and the step throws for the stored object too. */
+function failedBefore(
+  admission: Admission,
+  step: Step,
+  object: Document,
+  context: Context,
+): boolean {
+  const stored = storedIfSame(admission, object, context);
+  const run = step === "default" ? defaulted : validated;
+  return stored !== undefined && attempt(() => run(admission, stored, context)) === undefined;
+}
+
 function problemsOf(
   admission: Admission,
   object: Document,
   context: Context,
 ): readonly FieldProblem[] {
-  const validate = (one: Document): readonly FieldProblem[] => {
-    const found = admission.validate?.(structuredClone(one), structuredClone(context));
-    if (found?.length === undefined) throw new TypeError("it must return a list of problems");
-    return found;
-  };
-  const problems = validate(object);
-  if (context.old === undefined || problems.length === 0) return problems;
-  // Defaults that are newer than the stored object are not the writer's change.
-  const stored = defaulted(admission, context.old, context);
-  if (!isDeepStrictEqual(contentOf(stored), contentOf(object))) return problems;
-  const known = new Set(
-    validate(stored)
-      .filter((one) => one.isWarning !== true)
-      .map(textOf),
-  );
+  const problems = validated(admission, object, context);
+  const stored = problems.length === 0 ? undefined : storedIfSame(admission, object, context);
+  if (stored === undefined) return problems;
+  const before = attempt(() => validated(admission, stored, context)) ?? [];
+  const known = new Set(before.filter((one) => one.isWarning !== true).map(textOf));
   return problems.map((one) => (known.has(textOf(one)) ? { ...one, isWarning: true } : one));
 }
 

@@ -3,7 +3,7 @@ import { errorMessage, isRecord } from "#api/base/index.ts";
 import { apiVersionOf } from "#api/meta/index.ts";
 
 import type { Conversion } from "./define.ts";
-import { contentOf, metadataOf, type Document } from "./documents.ts";
+import { computePatch, contentOf, isHollow, metadataOf, type Document } from "./documents.ts";
 
 /**
  * Returns the object in the version `apiVersion`. The user's functions may change `object`. Throws
@@ -15,12 +15,39 @@ export function convert(conversion: Conversion, object: Document, apiVersion: st
   try {
     return cross(conversion, "fromHub", apiVersion, cross(conversion, "toHub", from, object));
   } catch (cause: unknown) {
-    const what = `${conversion.hub.kind} ${JSON.stringify(metadataOf(object)["name"] ?? "")}`;
-    throw new Error(
-      `cannot convert ${what} from ${from} to ${apiVersion}: ${errorMessage(cause)}`,
-      { cause },
-    );
+    throw new Error(`${refusalOf(object, apiVersion)}: ${errorMessage(cause)}`, { cause });
   }
+}
+
+/**
+ * Like {@link convert}, but also throws if the way back lacks a field. Any write through the other
+ * version, even of a label, would delete that field for good.
+ */
+export function convertWhole(
+  conversion: Conversion,
+  object: Document,
+  apiVersion: string,
+): Document {
+  const original = copyOf(object);
+  const result = convert(conversion, object, apiVersion);
+  const back = copyOf(convert(conversion, copyOf(result), String(original["apiVersion"])));
+  const lost = computePatch(contentOf(back), contentOf(original)).find(
+    ({ op, value }) => op === "add" && value !== null && !isHollow(value),
+  );
+  if (lost === undefined) return result;
+  const fix = "convert that field in both directions, or keep it in an annotation";
+  throw new Error(`${refusalOf(original, apiVersion)}: it would lose ${lost.path}; ${fix}`);
+}
+
+function copyOf(object: Document): Document {
+  return JSON.parse(JSON.stringify(object)) as Document;
+}
+
+function refusalOf(object: Document, apiVersion: string): string {
+  const { namespace, name } = metadataOf(object);
+  const key = JSON.stringify([namespace, name].filter(Boolean).join("/"));
+  const from = String(object["apiVersion"]);
+  return `cannot convert ${String(object["kind"])} ${key} from ${from} to ${apiVersion}`;
 }
 
 function cross(

@@ -19,6 +19,11 @@ export function contentOf(object: Document): Document {
   return content;
 }
 
+/** Whether a value is a map without any content, as converting absent fields leaves it. */
+export function isHollow(value: unknown): boolean {
+  return isRecord(value) && Object.values(value).every(isHollow);
+}
+
 /** The JSON patch (RFC 6902) that turns one JSON value into another. */
 export function computePatch(
   before: unknown,

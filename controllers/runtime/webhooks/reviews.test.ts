@@ -57,6 +57,28 @@ describe("admission", () => {
     );
   });
 
+  it.each([
+    ["an annotation", alarm("bad"), alarm("bad", { annotations: { a: "" } }), true],
+    ["a release", alarm("bad", { finalizers: ["a"], labels: { a: "" } }), alarm("bad"), true],
+    ["a repair", alarm("bad"), alarm("@a"), true],
+    ["another bad value", alarm("bad"), alarm("bad too"), false],
+    ["a bad label", alarm("@a"), alarm("@a", { labels: { a: "bad" } }), false],
+  ])("judges %s if the functions throw for bad objects", (_what, old, object, allowed) => {
+    const admission: Admission = {
+      kind: ALARM_V2,
+      default(one) {
+        if (JSON.stringify(one).includes("bad")) throw new Error("unreadable");
+        return one;
+      },
+      validate(one, context) {
+        admission.default?.(one, context);
+        return [{ path: "spec", message: "is deprecated", isWarning: true }];
+      },
+    };
+    expect(review("default", object, old, admission)).toMatchObject({ allowed });
+    expect(review("validate", object, old, admission)).toMatchObject({ allowed });
+  });
+
   it("passes the user", () => {
     const admission: Admission = {
       kind: ALARM_V2,
@@ -109,6 +131,18 @@ describe("conversion", () => {
       routesOf([alarmConversion], memoryLogger()).get("/convert")?.answer(text),
     );
   }
+
+  it.each([
+    ["v1", "v2"],
+    ["v2", "v1"],
+  ])("refuses to lose a field from %s to %s", (from, to) => {
+    const answerTo = (burst: unknown): string => {
+      const object = { apiVersion: `example.io/${from}`, kind: "Alarm", spec: { burst } };
+      return converted(JSON.stringify(object), `example.io/${to}`);
+    };
+    expect(answerTo(8)).toMatch(/Failure.*would lose \/spec\/burst/);
+    expect(answerTo({})).toContain("Success");
+  });
 
   it("does not round an int64", () => {
     const limit = '"limit":9223372036854775807';

@@ -3,7 +3,7 @@
 import { errorMessage, isRecord, isTextList, parseJson, type Logger } from "#api/base/index.ts";
 
 import { admit } from "./admit.ts";
-import { convert } from "./convert.ts";
+import { convertWhole } from "./convert.ts";
 import type { Admission, Conversion, Step, Webhook } from "./define.ts";
 import { admissionsOf, CONVERSION_PATH, conversionsOf, pathOf, STEPS } from "./define.ts";
 import { computePatch, type Document } from "./documents.ts";
@@ -104,7 +104,7 @@ function converted(
         ({ hub }) => hub.kind === kind && version.startsWith(`${hub.group}/`),
       );
       if (conversion === undefined) throw new Error(`this operator has no conversion of ${kind}`);
-      return convert(conversion, object, version);
+      return convertWhole(conversion, object, version);
     });
     return { result: { status: "Success" }, convertedObjects };
   } catch (cause: unknown) {

@@ -35,10 +35,10 @@ export async function whileRegistered(
         client.jsonPatch(CRD, key, [{ op: "add", path: "/spec/conversion", value }], WRITER);
       await set(renderConversion(endpoint, conversion, crd));
       const found = crd.spec?.conversion;
-      // A URL was left by a run that was killed. The strategy None would drop fields silently.
+      // Only a Service is restored. A URL is from a killed run, and None drops fields silently.
       const installed = renderConversion({ ...endpoint, origin: undefined }, conversion, crd);
-      const isLeftOver = found?.webhook?.clientConfig?.url !== undefined;
-      undo.push(() => set(isLeftOver ? installed : found));
+      const hasService = found?.webhook?.clientConfig?.service !== undefined;
+      undo.push(() => set(hasService ? found : installed));
     }
     for (const step of stepsOf(webhooks)) {
       await client.apply(

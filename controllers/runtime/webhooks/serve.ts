@@ -1,5 +1,6 @@
 // Runs the webhooks on every replica of an operator, independently of its lease and its caches.
 import { ANY_HOST, assert, errorMessage } from "#api/base/index.ts";
+import type { KindId } from "#api/meta/index.ts";
 
 import { sleep } from "../base/timers.ts";
 import { defaultAuthorityPolicy, type AuthorityPolicy } from "../certificates/authority.ts";
@@ -7,7 +8,7 @@ import { isStatus } from "../client/errors.ts";
 import { KINDS } from "../kinds/builtin.ts";
 import type { ListenAddress } from "../lifecycle/flags.ts";
 import type { Manager, Runnable } from "../lifecycle/operator-process.ts";
-import type { Webhook } from "./define.ts";
+import { conversionsOf, type Webhook } from "./define.ts";
 import { WEBHOOK_PORT } from "./manifests.ts";
 import { registrationsOf, secretNameOf, serviceNameOf, type Endpoint } from "./registrations.ts";
 import { routesOf } from "./reviews.ts";
@@ -43,12 +44,12 @@ const DRAIN_MS = 5_000;
 const RETRY_MS = 2_000;
 /** Bounds the rate of writes if another program keeps replacing the bundle. */
 const PAUSE_MS = 100;
-/** Bounds a wait, because the clock may be adjusted. */
-const RECHECK_MS_MAX = 24 * 60 * 60 * 1000;
+/** Bounds a wait, because the API server's clock may be adjusted. */
+const RECHECK_MS_MAX = 60_000;
 
 /**
- * Makes a manager serve webhooks; call it before `run`. The process is then ready as soon as it can
- * answer them, even with empty caches. Does nothing without webhooks.
+ * Makes a manager serve webhooks; call it before `run`. Readiness then waits for the webhooks, but
+ * not for the caches of the kinds that they convert. Does nothing without webhooks.
  */
 export function serveWebhooks(manager: Manager, options: WebhookOptions): WebhookServing {
   if (options.webhooks.length === 0) return { readiness: () => [] };
@@ -60,6 +61,7 @@ export function serveWebhooks(manager: Manager, options: WebhookOptions): Webhoo
 class Replica implements Runnable {
   readonly name = "webhooks";
   readonly leaderOnly = false;
+  readonly converts: readonly KindId[];
   readonly #manager: Manager;
   readonly #options: WebhookOptions;
   readonly #server: WebhookServer;
@@ -71,6 +73,7 @@ class Replica implements Runnable {
 
   constructor(manager: Manager, options: WebhookOptions) {
     const { logger } = manager.context;
+    this.converts = conversionsOf(options.webhooks).map(({ hub }) => hub);
     this.#manager = manager;
     this.#options = options;
     this.#url = options.url === undefined ? undefined : parseUrl(options.url);
@@ -145,13 +148,13 @@ class Replica implements Runnable {
 
   /** Makes a pass, and returns the delay until the next one. */
   async #pass(trust: WebhookTrust, signal: AbortSignal): Promise<number> {
-    const { logger, world } = this.#manager.context;
+    const { logger } = this.#manager.context;
     try {
-      const dueMs = await trust.pass();
-      if (dueMs === undefined) return 0;
+      const delayMs = await trust.pass();
+      if (delayMs === undefined) return 0;
       if (this.#problem !== undefined) logger.info("webhooks are served");
       this.#problem = undefined;
-      return Math.min(dueMs - world.clock.nowMs(), RECHECK_MS_MAX);
+      return Math.min(delayMs, RECHECK_MS_MAX);
     } catch (cause: unknown) {
       if (signal.aborted || isStatus(cause, 409)) return 0;
       logger.warn("webhook certificates: pass failed, trying again", {

@@ -47,8 +47,8 @@ const FIELD_MANAGER = "webhook-certificates";
 export class WebhookTrust {
   readonly #options: TrustOptions;
   readonly #secret: ObjectKey;
-  /** Describes the last certificate that was presented. */
-  #leaf: { readonly issuerPem: string; readonly renewAtMs: number } | undefined;
+  /** The last certificate that was presented. */
+  #leaf: { readonly issuerPem: string; readonly pair: KeyPair } | undefined;
   /** The last bundle that a pass left in all registrations, and the monotonic time of the first. */
   #published = { bundle: "", sinceMs: 0 };
 
@@ -58,7 +58,7 @@ export class WebhookTrust {
   }
 
   /**
-   * Brings the CA, the certificate and the bundles up to date, and returns the time of the next
+   * Brings the CA, the certificate and the bundles up to date, and returns the delay until the next
    * pass; undefined if it changed the CA and must run again. Throws 409 if it lost a race.
    */
   async pass(): Promise<number | undefined> {
@@ -75,32 +75,36 @@ export class WebhookTrust {
           "restore it, or delete it to start with a new CA",
       );
     }
-    if (read.kind === "absent") {
-      await this.#store({ current: await createAuthority(policy, clock.nowMs()) }, secret);
+    // The API server verifies the certificates, so its clock decides, and all replicas agree.
+    const nowMs = (await client.serverTimeMs({ signal })) ?? clock.nowMs();
+    if (read.kind === "absent" || isPremature(read.state.current, nowMs)) {
+      await this.#store({ current: await createAuthority(policy, nowMs) }, secret);
       return undefined;
     }
-    const leafDueMs = await this.#renew(read.state.current);
+    const leafDueMs = await this.#renew(read.state.current, nowMs);
     const bundle = Buffer.from(trustBundle(read.state)).toString("base64");
     for (const [at, key] of registrations.entries()) await this.#publish(key, live[at], bundle);
     if (this.#published.bundle !== bundle)
       this.#published = { bundle, sinceMs: clock.monotonicMs() };
     const acknowledgedForMs = clock.monotonicMs() - this.#published.sinceMs;
-    const step = planAuthority(read.state, policy, clock.nowMs(), { acknowledgedForMs });
-    if (step.kind === "keep") return Math.min(step.recheckAtMs, leafDueMs);
-    await this.#store(await applyAuthorityStep(read.state, step, policy, clock.nowMs()), secret);
+    const step = planAuthority(read.state, policy, nowMs, { acknowledgedForMs });
+    if (step.kind === "keep") return Math.min(step.recheckAtMs, leafDueMs) - nowMs;
+    await this.#store(await applyAuthorityStep(read.state, step, policy, nowMs), secret);
     return undefined;
   }
 
   /** Presents a new certificate if one is due, and returns when the next one is. */
-  async #renew(issuer: KeyPair): Promise<number> {
-    const { host, policy, clock, present } = this.#options;
+  async #renew(issuer: KeyPair, nowMs: number): Promise<number> {
+    const { host, policy, present } = this.#options;
     const issuerPem = issuer.certificatePem;
-    if (this.#leaf?.issuerPem !== issuerPem || clock.nowMs() >= this.#leaf.renewAtMs) {
-      const leaf = await issueLeaf(issuer, { host }, policy, clock.nowMs());
-      present(leaf);
-      this.#leaf = { issuerPem, renewAtMs: renewAtMs(certificateValidity(leaf.certificatePem)) };
+    const dueMsOf = (pair: KeyPair): number => renewAtMs(certificateValidity(pair.certificatePem));
+    let pair = this.#leaf?.issuerPem === issuerPem ? this.#leaf.pair : undefined;
+    if (pair === undefined || isPremature(pair, nowMs) || nowMs >= dueMsOf(pair)) {
+      pair = await issueLeaf(issuer, { host }, policy, nowMs);
+      present(pair);
+      this.#leaf = { issuerPem, pair };
     }
-    return this.#leaf.renewAtMs;
+    return dueMsOf(pair);
   }
 
   async #publish(
@@ -143,4 +147,9 @@ export class WebhookTrust {
     ];
     await client.jsonPatch(KINDS.Secret, this.#secret, patch, options);
   }
+}
+
+/** True for a certificate that is not valid yet, because it was made while a clock was ahead. */
+function isPremature({ certificatePem }: KeyPair, nowMs: number): boolean {
+  return nowMs < certificateValidity(certificatePem).notBeforeMs;
 }

@@ -81,8 +81,8 @@ export class Replicas {
     this.registrations = registrations;
     const local = { ...service, spec: { type: "ExternalName", externalName: host } };
     const cache = {
-      apiGroups: [ALARM_V1.group],
-      resources: [ALARM_V1.plural],
+      apiGroups: [ALARM_V1.group, KINDS.Lease.group],
+      resources: [ALARM_V1.plural, KINDS.Lease.plural],
       verbs: ["list", "watch"],
     };
     const objects = [local, ...rbacOf([...rendered.permissions, cache]), ...registrations];
@@ -100,7 +100,7 @@ export class Replicas {
     const port = await listen(spare);
     await once(spare.close(), "close");
     const cluster = this.#cluster;
-    // The replicas have no right to this Lease, so none of them ever leads.
+    // The replicas may not write this Lease, so none of them ever leads.
     const leaderElection = { leaseName: name, leaseNamespace: namespace };
     const manager = new Manager({
       name,

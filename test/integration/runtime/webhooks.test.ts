@@ -128,9 +128,13 @@ describe("webhooks at a URL", () => {
     expect(await story(client)).toEqual(real);
     expect(await server.client.list(CONFIGURATIONS.validate)).toEqual([]);
     expect(await server.client.get(CRD, keyOf(ALARM_CRD))).toHaveProperty(
-      "spec.conversion.strategy",
-      "None",
+      "spec.conversion.webhook.clientConfig.service.name",
+      "test-webhooks-webhooks",
     );
+  });
+
+  it("can read the API server's time", async () => {
+    expect(await server.client.serverTimeMs()).toBeGreaterThan(performance.timeOrigin - 1_000);
   });
 
   it("get an object without its required fields when two versions share them", async () => {
