@@ -6,6 +6,7 @@ import ts from "typescript";
 
 import { compileCrds } from "./compile.ts";
 import { Sources } from "./source.ts";
+import { tagsOf } from "./tags.ts";
 
 const folder = join(import.meta.dirname, "testdata");
 
@@ -119,9 +120,25 @@ describe("lint", () => {
     expect(lintOf(text)).toEqual(["r.ts:4: @maxlength is not a tag of the compiler"]);
   });
 
+  it.each([
+    [String.raw`@x-kubernetes-validations [{rule: "self.matches(r'^\d+$')"}]`, "backslash"],
+    [String.raw`@default "a\.b"`, "backslash"],
+    ["@default {a: 1, a: 2}", "appears twice"],
+  ])("finds the loss in %s on a field", (tag, problem) => {
+    const text = `interface R {\n  /** ${tag} */\n  name: string;\n}`;
+    expect(lintOf(text)).toEqual([expect.stringContaining(problem)]);
+  });
+
   it("reports nothing for valid JSDoc", () => {
     const text =
       "/** R. */\nexport interface R {\n  /** Name. @maxLength 5 */\n  name: string;\n}\n";
     expect(lintOf(text)).toEqual([]);
   });
+});
+
+it.each([String.raw`.a\\.b`, String.raw`.a\b`])("a kind's tag keeps '%s' as written", (path) => {
+  const text = `/** @selectable ['${path}'] */\ninterface R {}`;
+  const { statements } = ts.createSourceFile("r.ts", text, ts.ScriptTarget.ES2023, true);
+  const [tags] = statements.filter(ts.isInterfaceDeclaration).map(tagsOf);
+  expect(tags?.get("selectable")).toEqual([path]);
 });

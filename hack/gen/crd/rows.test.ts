@@ -88,6 +88,7 @@ const REFUSED: readonly Row[] = [
   ["files that do not type-check", "type-error"],
   ["versions between which fields would be lost", "versions-that-lose-fields"],
   ["two stored versions", "versions-stored-twice"],
+  ["bases with two values for one tag", "bases-that-disagree"],
   ["tags that would be lost", "tags-that-are-wrong"],
   ["a conversion webhook without a Service", "conversion-by-webhook"],
 ];

@@ -6,6 +6,7 @@ import ts from "typescript";
 
 import { assert } from "#api/base/index.ts";
 
+import { agreedSettings } from "./inheritance.ts";
 import { builtInParser } from "./kubernetes/parser.ts";
 import type { Schema } from "./schema.ts";
 import type { Definitions } from "./structural.ts";
@@ -87,7 +88,10 @@ function inheriting(formatter: generator.SubTypeFormatter): generator.SubTypeFor
   return {
     supportsType: (type) => formatter.supportsType(type),
     getChildren: (type) => formatter.getChildren(type),
-    getDefinition: (type) => ({ ...formatter.getDefinition(type), inherited: tagsOf(type) }),
+    getDefinition(type) {
+      const inherited = tagsOf(type);
+      return { ...agreedSettings(inherited), ...formatter.getDefinition(type), inherited };
+    },
   };
 }
 

@@ -3,7 +3,7 @@
 
 import JSON5 from "json5";
 import ts from "typescript";
-import { parseDocument } from "yaml";
+import { parseDocument, visit as visitYaml } from "yaml";
 
 import { errorMessage } from "#api/base/index.ts";
 
@@ -202,35 +202,50 @@ export function parseTag(tag: ts.JSDocTag, isOnKind: boolean): TagValue {
   } catch (cause) {
     // A string needs no quotes, as in `@format email`.
     const problems = check(text);
-    if (problems.length === 0 || !/^[[{]/.test(text)) return { value: text, problems };
+    const isPlain = problems.length === 0 || !/^[[{]/.test(text);
+    if (isPlain && !(cause instanceof LossError)) return { value: text, problems };
     return { value: text, problems: [`@${name} cannot be read: ${errorMessage(cause)}`] };
   }
 }
 
 /** The tags of a kind may also be YAML, as in `{group: example.com}` or `'.labels.a\.io'`. */
 function parseOnKind(text: string): unknown {
+  const yaml = parseDocument(text);
+  const isYaml = yaml.errors.length === 0 && yaml.warnings.length === 0;
+  const singleQuoted: unknown[] = [];
+  visitYaml(yaml, {
+    Scalar(_key, { type, value }) {
+      if (type === "QUOTE_SINGLE") singleQuoted.push(value);
+    },
+  });
+  // Both languages may accept such a string, but only YAML keeps its backslashes.
+  if (isYaml && singleQuoted.join("").includes("\\")) return yaml.toJS() as unknown;
   try {
-    const lost = text.match(/\\./g)?.find((escape) => /[^\\/'"bfnrtvux0]/.test(escape));
-    if (lost !== undefined) throw new Error(`JSON5 drops the backslash of ${lost}; write two`);
     // The indentation of a continued line is not part of the string.
     return parseJson5(text.replace(/(\\\r?\n)[ \t]+/g, "$1"));
   } catch (cause) {
-    const yaml = parseDocument(text);
-    if (yaml.errors.length > 0 || yaml.warnings.length > 0) throw cause;
+    if (!isYaml) throw cause;
     return yaml.toJS() as unknown;
   }
 }
 
-/** Throws for a repeated key too, of which JSON5 would keep the last value. */
+/** A text is valid JSON5, but a part of it would be lost. */
+class LossError extends Error {
+  override readonly name = "LossError";
+}
+
+/** Throws {@link LossError} for a repeated key, and for a backslash that escapes nothing. */
 function parseJson5(text: string): unknown {
   const value = JSON5.parse<unknown>(text);
+  const lost = text.match(/\\./g)?.find((escape) => /[^\\/'"bfnrtvux0]/.test(escape));
+  if (lost !== undefined) throw new LossError(`JSON5 drops the backslash of ${lost}; write two`);
   const visit = (node: ts.Node): void => {
     const members = ts.isObjectLiteralExpression(node) ? [...node.properties] : [];
     const keys = members.flatMap(({ name }) =>
       name !== undefined && "text" in name ? [name.text] : [],
     );
     const repeated = keys.find((key, index) => keys.indexOf(key) !== index);
-    if (repeated !== undefined) throw new Error(`the key ${repeated} appears twice`);
+    if (repeated !== undefined) throw new LossError(`the key ${repeated} appears twice`);
     ts.forEachChild(node, visit);
   };
   visit(ts.parseJsonText("tag.json", text));

@@ -2,6 +2,7 @@
 // fields of their own. A union becomes one object with optional members, plus CEL rules that allow
 // exactly the members of one variant.
 
+import { agreedSettings, settingsOf } from "./inheritance.ts";
 import type { Schema } from "./schema.ts";
 
 /** A variant of a union, compiled. */
@@ -26,9 +27,15 @@ const ADVICE =
  * required member that no other has, and exactly one of those members must be set.
  */
 export function mergeVariants(variants: readonly Variant[]): Merged {
+  const schemas = variants.map(({ schema }) => schema);
+  const shared = agreedSettings(schemas);
+  for (const [name] of settingsOf(schemas)) {
+    if ([shared, ...schemas].every((one) => name in one)) continue;
+    return { problem: `@${name} differs between the variants; move it to the union` };
+  }
   const tag = discriminatorOf(variants);
-  if (tag !== undefined) return mergeTagged(variants, tag);
-  return mergeExclusive(variants);
+  const merged = tag === undefined ? mergeExclusive(variants) : mergeTagged(variants, tag);
+  return "problem" in merged ? merged : { schema: { ...merged.schema, ...shared } };
 }
 
 function membersOf(variant: Variant): Members {

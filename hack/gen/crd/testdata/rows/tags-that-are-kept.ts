@@ -16,7 +16,7 @@ export interface Spec {
 /** @maxLength 5 @default "abc" */
 export type Word = string;
 
-/** @immutable [{field: "a"}] */
+/** @maxProperties 2 @immutable [{field: "a"}] */
 export interface Base {
   readonly a: boolean;
 }

@@ -36,6 +36,7 @@ spec:
                       type: boolean
                   required:
                     - a
+                  maxProperties: 2
                   nullable: true
                   x-kubernetes-validations:
                     - rule: self.a == oldSelf.a
@@ -51,6 +52,7 @@ spec:
                   required:
                     - a
                     - b
+                  maxProperties: 2
                   x-kubernetes-validations:
                     - rule: self.a == oldSelf.a
                       message: a is immutable
@@ -67,6 +69,7 @@ spec:
                       type: boolean
                   required:
                     - a
+                  maxProperties: 2
                   x-kubernetes-validations:
                     - rule: self.a == oldSelf.a
                       message: a is immutable
@@ -89,6 +92,7 @@ spec:
                     - rule: self.a == oldSelf.a
                       message: a is immutable
                       fieldPath: .a
+                  maxProperties: 2
                 word:
                   type: string
                   minLength: 2
