@@ -15,7 +15,11 @@ export interface Project {
   readonly name: string;
   /** The default API group of new kinds. */
   readonly group: string;
+  /** Where the CRDs expect the conversion webhook; by default the same as `name`. */
+  readonly namespace?: string | undefined;
 }
+
+const NAMESPACE = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 
 /** The module whose exports are the operator's controllers. */
 export const CONTROLLERS_FILE = "src/controllers.ts";
@@ -31,7 +35,13 @@ export async function readProject(folder: string): Promise<Project> {
       `${path} lacks operator.name or operator.group; run this in a folder that "init" has made`,
     );
   }
-  return { name: operator.name, group: operator.group };
+  const { name, group, namespace } = operator;
+  if (namespace !== undefined && (typeof namespace !== "string" || !NAMESPACE.test(namespace))) {
+    throw new ScaffoldError(
+      `${path}: operator.namespace must have 1 to 63 of a-z, 0-9 and inner "-"`,
+    );
+  }
+  return { name, group, namespace };
 }
 
 /** Writes new files. If one exists already, throws {@link ScaffoldError} and writes none. */

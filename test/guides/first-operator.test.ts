@@ -88,6 +88,12 @@ describe("the tutorial", () => {
     await expect(tutorial.shell(command)).rejects.toThrow("no-write-without-difference");
   });
 
+  it("is installed only in the namespace that its CRDs name", async () => {
+    const render = "helm template chart --namespace 123 --set image=scheduler";
+    await expect(tutorial.shell(render)).rejects.toThrow("in the namespace scheduler");
+    await tutorial.shell(`npm pkg set operator.namespace=123; npm run manifests; ${render}`);
+  });
+
   it("gets no manifests for a second version without its conversion", async () => {
     await replaceIn(join(tutorial.project, "src/webhooks.ts"), ", conversion]", "]");
     await expect(tutorial.shell("npm run manifests")).rejects.toThrow("add a defineConversion");
@@ -109,9 +115,9 @@ describe("a project that is made in a clone", () => {
     expect(await shell("npm test")).toMatch(/^ℹ pass 40$/m);
   });
 
-  it("has a chart that keeps descriptions and the namespace as text", async () => {
+  it("has a chart that leaves out the CRDs, and keeps the namespace as text", async () => {
     const rendered = await shell("helm template chart --namespace 123 --set image=sites");
-    expect(rendered).toContain("Keeps {{ .Braces }}.");
+    expect(rendered).not.toContain("CustomResourceDefinition");
     expect(new Set(rendered.match(/namespace: .*/g))).toEqual(new Set(['namespace: "123"']));
   });
 
