@@ -66,7 +66,7 @@ export class CrashDirector {
     await this.#cluster.ready();
     this.#start(this.#plan.badWay);
     for (let round = 0; round < ROUNDS_MAX && !this.#isHopeless; round += 1) {
-      if (round > 0) machine().kernel.skip(SKIP_MS);
+      if (round > 0) await this.#skip();
       const share = round === 0 ? 0.7 : 0.25;
       const ways = round < BUSY_ROUNDS ? ([...WAYS, "send", "durable"] as const) : [];
       for (const way of ways) if (Math.random() < share) this.#start(way);
@@ -104,6 +104,16 @@ export class CrashDirector {
     member?.kill();
     member?.start();
     await this.#rest();
+  }
+
+  /** Skips while no request is on its way, because a trial that takes minutes is no evidence. */
+  async #skip(): Promise<void> {
+    const { kernel } = machine();
+    while (kernel.quietAtMs >= kernel.nowMs && !this.#isHopeless) {
+      await kernel.sleep(1);
+      if (!this.#supervisor.isIdle) await this.#rest();
+    }
+    kernel.skip(SKIP_MS);
   }
 
   /** Waits until the runners have been idle for a while, so that a skip times out no method. */

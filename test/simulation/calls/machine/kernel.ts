@@ -49,6 +49,8 @@ export class Kernel {
   current = this.director;
   nowMs = 0;
   tasks = 0;
+  /** When all packets that were sent so far have arrived. Sockets raise it. */
+  quietAtMs = 0;
   /** Receives the exceptions of tasks, and unhandled rejections. */
   readonly onCrash: (cause: unknown) => void;
   /** A binary heap, the earliest task first. */

@@ -95,6 +95,7 @@ export class Socket extends EventEmitter {
       cutUntil(peer.owner, owner),
     );
     this.#arrivesAtMs = Math.max(this.#arrivesAtMs, leavesAtMs + delayMs);
+    kernel.quietAtMs = Math.max(kernel.quietAtMs, this.#arrivesAtMs);
     kernel.at(this.#arrivesAtMs, peer.owner, () => {
       if (!peer.destroyed) arrive(peer);
     });
