@@ -120,7 +120,7 @@ function finalizing(
     return [ready, { type: types.RECONCILING, status: "True", reason, message }];
   }
   const message =
-    `${outcome.message}; to remove the object without this, set the annotation ` +
+    `${outcome.message}; to remove the object without its cleanup, set the annotation ` +
     `${escapeAnnotation}: "true"`;
   return [
     { ...ready, message },

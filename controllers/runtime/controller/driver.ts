@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 
-import { assertNever, errorMessage, type Logger } from "#api/base/index.ts";
+import { assertNever, type Logger } from "#api/base/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 
 import type { ApplyResult } from "../apply/apply-set.ts";
@@ -9,6 +9,7 @@ import { ApiError, TransportError } from "../client/errors.ts";
 import { addFinalizer, hasFinalizer, removeFinalizer } from "../finalizers/finalizers.ts";
 import { keyText, parseKey, type Live, type ObjectKey } from "../kinds/kind.ts";
 import { Ending } from "./ending.ts";
+import { failureTextOf } from "./failure-text.ts";
 import { followUpMs, type Work } from "./follow-up.ts";
 import type { Pass, PassResult, StepsOptions } from "./steps.ts";
 import { isEdited, isHeld, renderChildren, retryOf, sooner, Steps } from "./steps.ts";
@@ -17,7 +18,7 @@ import type { ChangeSet, Outcome, Refusal, Rendered } from "./types.ts";
 
 /** The retry delay after a refusal, which may end without an event (quota, a name conflict). */
 const REFUSED_RETRY_MS = 10_000;
-/** Errors of the API server change the status only after this many retries: 5 to 10 seconds. */
+/** Transient errors of the API server reach the status after this many retries: 5 to 10 seconds. */
 const API_FAILURES_TOLERATED = 11;
 
 /**
@@ -67,9 +68,10 @@ export class Driver {
     if (live === undefined || !this.#options.serves(live)) return false;
     this.#remember(key, live);
     this.#options.teller.failure(live, cause);
-    const isOfApiServer = cause instanceof ApiError || cause instanceof TransportError;
-    if (isOfApiServer && this.#options.failures(key) < API_FAILURES_TOLERATED) return false;
-    const said = { reason: REASONS.ReconcileFailed, message: errorMessage(cause) };
+    const mayPass =
+      cause instanceof ApiError ? cause.status !== 422 : cause instanceof TransportError;
+    if (mayPass && this.#options.failures(key) < API_FAILURES_TOLERATED) return false;
+    const said = { reason: REASONS.ReconcileFailed, message: failureTextOf(cause) };
     const leftMs = this.ending.timeLeftMs(live);
     return this.#steps.writeFailure(
       live,
@@ -95,7 +97,7 @@ export class Driver {
       await this.reportFailure(key, cause, signal);
     } catch (second) {
       // The caller logs the first error and retries the pass, which reports again.
-      const fields = { object: keyText(key), cause: errorMessage(second) };
+      const fields = { object: keyText(key), cause: failureTextOf(second) };
       if (!isPassing(second)) this.#options.logger.warn("cannot report a failed pass", fields);
     }
   }
@@ -316,7 +318,7 @@ export class Driver {
 
   #conclude(pass: Pass, outcome: Outcome, failure: unknown): PassResult {
     if (failure !== undefined) {
-      pass.log.warn("pass failed", { cause: errorMessage(failure) });
+      pass.log.warn("pass failed", { cause: failureTextOf(failure) });
       return { kind: "failed", ...retryOf(failure) };
     }
     if (outcome.kind === "refused") return { kind: "refused", retryAfterMs: REFUSED_RETRY_MS };

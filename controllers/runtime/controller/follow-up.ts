@@ -1,5 +1,5 @@
 // Decides whether another pass follows one whose calls succeeded. No watch reports the effect of a
-// call, but a pass that nobody asked for should not repeat one.
+// call, but the extra pass must not repeat one.
 
 import { isDeepStrictEqual } from "node:util";
 

@@ -3,6 +3,7 @@
 import { afterEach, expect, it, jest } from "@jest/globals";
 
 import { sleep, whenAborted } from "../base/timers.ts";
+import { ApiError } from "../client/errors.ts";
 import { KINDS } from "../kinds/builtin.ts";
 import type { Live } from "../kinds/kind.ts";
 import type { RunningManager, Widget } from "../testing/widgets.ts";
@@ -87,6 +88,15 @@ it("a call that times out backs off, and respects keepsReady", async () => {
   await clock.advance(600_000);
   expect(hang.mock.calls.length).toBeLessThan(25);
   expect(holding()).toEqual(["Ready", "Reconciling", "Synced"]);
+});
+
+it.each([
+  [new TypeError("fetch failed", { cause: new Error("ECONNREFUSED") }), "failed: ECONNREFUSED"],
+  [new ApiError({ status: 422, body: {}, what: "apply" }), "422"],
+])("the status shows %s at once", async (error, text) => {
+  const { clock, status } = setUp({ computeStatus, observe: () => Promise.reject(error) });
+  await clock.advance(100);
+  expect(status()?.conditions?.[0]?.message).toContain(text);
 });
 
 it("a throw after the status is written leaves it alone", async () => {

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 
-import { assert, AssertionError, errorMessage, type Logger } from "#api/base/index.ts";
+import { assert, AssertionError, type Logger } from "#api/base/index.ts";
 import type { KindId } from "#api/meta/index.ts";
 
 import { Applier } from "../apply/apply-set.ts";
@@ -24,6 +24,7 @@ import type { World } from "../base/timers.ts";
 import { traced } from "../base/tracing.ts";
 import { WorkQueue, type Priority } from "../queue/work-queue.ts";
 import { Driver } from "./driver.ts";
+import { failureTextOf } from "./failure-text.ts";
 import { OwnWrites, stateId } from "./own-writes.ts";
 import { runPass } from "./pass-limit.ts";
 import { WriteLimits } from "./write-limits.ts";
@@ -490,11 +491,12 @@ export class ControllerRunner {
     if (cause instanceof NotLeaderError || abort.aborted) return;
     const { reconciles, reconcileErrors, panics } = this.#options.metrics;
     const controller = this.name;
-    const bug = cause instanceof AssertionError || cause instanceof TypeError;
+    // A TypeError with a cause is a network error of `fetch`.
+    const bug = cause instanceof AssertionError || (cause instanceof TypeError && !cause.cause);
     const conflict = cause instanceof ApiError && cause.status === 409;
     const retry = cause instanceof ApiError ? cause.retry : undefined;
     const waitMs = queue.addFailed(key, retry?.kind === "after" ? retry.delayMs : 0);
-    const fields = { object: key, cause: errorMessage(cause), waitMs: Math.round(waitMs) };
+    const fields = { object: key, cause: failureTextOf(cause), waitMs: Math.round(waitMs) };
     if (bug) {
       panics.inc({ controller });
       this.#log.error("pass met a bug", { ...fields, stack: (cause as Error).stack });

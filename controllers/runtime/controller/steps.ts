@@ -1,4 +1,4 @@
-import { errorMessage, type Logger } from "#api/base/index.ts";
+import type { Logger } from "#api/base/index.ts";
 import {
   conditions as types,
   REASONS,
@@ -19,6 +19,7 @@ import { explainField } from "../fields/explain.ts";
 import { findUnsupported } from "../fields/unsupported.ts";
 import { keyOf, keyText, type Kind, type Live, type ObjectKey } from "../kinds/kind.ts";
 import type { World } from "../base/timers.ts";
+import { failureTextOf } from "./failure-text.ts";
 import type { OwnWrites } from "./own-writes.ts";
 import type { WriteLimits } from "./write-limits.ts";
 import type { Teller } from "./tell.ts";
@@ -124,7 +125,7 @@ export class Steps {
   /** Records that `act` threw, and returns the reason and message for the status. */
   callFailed(pass: Pass, cause: unknown): { readonly reason: string; readonly message: string } {
     this.#options.teller.failedCall(pass.live, cause);
-    pass.callFailure = errorMessage(cause);
+    pass.callFailure = failureTextOf(cause);
     return { reason: REASONS.Unreachable, message: pass.callFailure };
   }
 
@@ -154,7 +155,7 @@ export class Steps {
       observed = await this.spec.observe(pass.key, pass.reader, this.spec.port);
     } catch (cause) {
       if (pass.reader.signal.aborted) throw cause;
-      pass.log.warn("cannot observe the effect of a call", { cause: errorMessage(cause) });
+      pass.log.warn("cannot observe the effect of a call", { cause: failureTextOf(cause) });
       return false;
     }
     this.plan(pass, observed);

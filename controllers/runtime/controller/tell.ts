@@ -1,4 +1,3 @@
-import { errorMessage } from "#api/base/index.ts";
 import {
   conditions as types,
   REASONS,
@@ -9,6 +8,7 @@ import {
 import { ApiError, NotLeaderError } from "../client/errors.ts";
 import type { Live } from "../kinds/kind.ts";
 import type { EventInput, EventRecorder } from "../lifecycle/events.ts";
+import { failureTextOf } from "./failure-text.ts";
 import type { ChangeSet, EventDraft, Outcome } from "./types.ts";
 
 /** The known reasons for which an object is not ready although nothing is wrong. */
@@ -93,7 +93,7 @@ export class Teller {
   /** Warns of a call that failed, whether or not it changes a condition. */
   failedCall(regarding: Live, cause: unknown): void {
     if (isPassing(cause)) return;
-    const note = errorMessage(cause);
+    const note = failureTextOf(cause);
     this.#record(regarding, { type: "Warning", reason: REASONS.Unreachable, action: "Call", note });
   }
 
@@ -131,7 +131,7 @@ export class Teller {
       type: "Warning",
       reason: REASONS.ReconcileFailed,
       action: "Reconcile",
-      note: errorMessage(cause),
+      note: failureTextOf(cause),
     });
   }
 

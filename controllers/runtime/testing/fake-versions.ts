@@ -4,8 +4,8 @@ import { apiVersionOf, type KindId } from "#api/meta/index.ts";
 import { convert } from "../webhooks/convert.ts";
 import type { Conversion, Webhook } from "../webhooks/define.ts";
 import { conversionsOf, resourceOf, versionsOf } from "../webhooks/define.ts";
-import { computePatch, contentOf } from "../webhooks/documents.ts";
-import { frozen, isMap, type Json } from "./json.ts";
+import { computePatch, contentOf, isHollow } from "../webhooks/documents.ts";
+import { frozen, type Json } from "./json.ts";
 
 /**
  * The kinds that the fake server serves in several versions. It stores the hub. Versions without a
@@ -81,8 +81,6 @@ export class FakeVersions {
 
 /** The paths that differ. Added empty maps, which converting absent fields leaves, do not count. */
 function changedPaths(before: Json, after: Json): readonly string[] {
-  const isHollow = (value: unknown): boolean =>
-    isMap(value) && Object.values(value).every(isHollow);
   return computePatch(contentOf(before), contentOf(after))
     .filter(({ op, value }) => op !== "add" || !isHollow(value))
     .map(({ path }) => path);
