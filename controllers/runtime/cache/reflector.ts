@@ -270,9 +270,9 @@ export class Reflector {
       if (this.#version !== "" || signal.aborted) throw cause;
       const isUnknown = isRejected(cause);
       if (!isUnknown && !isOpen) throw cause;
+      if (isUnknown) this.#streamingList = false;
       // Streaming is to blame only if a plain list works: a bad selector is refused in both.
       await this.#pageList(signal);
-      if (isUnknown) this.#streamingList = false;
       const what = isUnknown ? "streaming lists are not supported" : "a streaming list failed";
       this.#log.info(`${what}, paging instead`, { cause: errorMessage(cause) });
       return false;

@@ -74,6 +74,7 @@ describe("calls", () => {
     expect(response).toEqual({
       status: 429,
       retryAfterMs: 7_000,
+      date: expect.stringMatching(/ GMT$/),
       body: { kind: "Status" },
       bytes: 17,
       sentBytes: 10,
