@@ -23,18 +23,26 @@ export interface Verdict {
   readonly denial?: Denial;
 }
 
-type Context = AdmissionContext<Document>;
+/** The context of one step, over all calls of the admission's functions. */
+interface Context extends AdmissionContext<Document> {
+  /**
+   * Set for good when a function reads a field of the user. The stored object had another writer,
+   * so a fault that it then shows may be the present writer's own, and is not excused.
+   */
+  hasReadUser: boolean;
+}
 
 /** Runs one step. Never throws, and never changes its arguments. */
 export function admit(
   admission: Admission,
   step: Step,
   object: Document,
-  context: Context,
+  { old, user }: AdmissionContext<Document>,
 ): Verdict {
+  const context: Context = { old, user, hasReadUser: false };
   const unchanged = { object, warnings: [] };
   try {
-    if (context.old !== undefined && isBookkeeping(context.old, object)) return unchanged;
+    if (old !== undefined && isBookkeeping(old, object)) return unchanged;
     if (step === "default") return { object: defaulted(admission, object, context), warnings: [] };
     const problems = problemsOf(admission, object, context);
     const warnings = problems.filter(({ isWarning }) => isWarning === true).map(textOf);
@@ -62,9 +70,27 @@ function isBookkeeping(old: Document, object: Document): boolean {
   );
 }
 
+/** The second argument of a function. Reading its user sets `hasReadUser`. */
+function watchedCopyOf(context: Context): AdmissionContext<Document> {
+  const copy = structuredClone(context.user);
+  const read = (): typeof copy => {
+    context.hasReadUser = true;
+    return copy;
+  };
+  const user = {
+    get name(): string {
+      return read().name;
+    },
+    get groups(): readonly string[] {
+      return read().groups;
+    },
+  };
+  return { old: structuredClone(context.old), user };
+}
+
 function defaulted(admission: Admission, object: Document, context: Context): Document {
   if (admission.default === undefined) return object;
-  const result = admission.default(structuredClone(object), structuredClone(context));
+  const result = admission.default(structuredClone(object), watchedCopyOf(context));
   const plain = parseJson(JSON.stringify(result));
   if (isRecord(plain) && plain["kind"] === object["kind"]) return plain;
   throw new TypeError("it must return the whole object");
@@ -75,7 +101,7 @@ function validated(
   object: Document,
   context: Context,
 ): readonly FieldProblem[] {
-  const found = admission.validate?.(structuredClone(object), structuredClone(context));
+  const found = admission.validate?.(structuredClone(object), watchedCopyOf(context));
   if (found?.length === undefined) throw new TypeError("it must return a list of problems");
   return found;
 }
@@ -103,7 +129,7 @@ function storedIfSame(
   );
 }
 
-/** True if a write changes only metadata, and the step throws for the stored object too. */
+/** True if a write changes only metadata, and the step throws for the stored object, whoever asks. */
 function failedBefore(
   admission: Admission,
   step: Step,
@@ -112,7 +138,8 @@ function failedBefore(
 ): boolean {
   const stored = storedIfSame(admission, object, context);
   const run = step === "default" ? defaulted : validated;
-  return stored !== undefined && attempt(() => run(admission, stored, context)) === undefined;
+  if (stored === undefined) return false;
+  return attempt(() => run(admission, stored, context)) === undefined && !context.hasReadUser;
 }
 
 function problemsOf(
@@ -124,6 +151,7 @@ function problemsOf(
   const stored = problems.length === 0 ? undefined : storedIfSame(admission, object, context);
   if (stored === undefined) return problems;
   const before = attempt(() => validated(admission, stored, context)) ?? [];
+  if (context.hasReadUser) return problems;
   const known = new Set(before.filter((one) => one.isWarning !== true).map(textOf));
   return problems.map((one) => (known.has(textOf(one)) ? { ...one, isWarning: true } : one));
 }

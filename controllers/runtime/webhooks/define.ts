@@ -34,7 +34,8 @@ export interface Admission<T extends object = object> {
   default?(object: T, context: AdmissionContext<T>): T;
   /**
    * Lists the faults of an object that has its defaults and matches the schema. If only metadata
-   * changes, faults that the stored object has too become warnings.
+   * changes, faults that the stored object has too become warnings, unless `validate` or `default`
+   * has read a field of `user`.
    */
   validate?(object: T, context: AdmissionContext<T>): readonly FieldProblem[];
   /** What happens to a write while no replica answers; `Fail` by default. */

@@ -79,6 +79,36 @@ describe("admission", () => {
     expect(review("validate", object, old, admission)).toMatchObject({ allowed });
   });
 
+  it.each([
+    ["a problem", "validate", false],
+    ["an exception", "validate", true],
+    ["an exception", "default", true],
+  ] as const)("keeps %s of %s that depends on the user", (_what, step, throws) => {
+    const admission: Admission = {
+      kind: ALARM_V2,
+      default(one, context) {
+        if (throws) admission.validate?.(one, context);
+        return one;
+      },
+      validate(_one, { user }) {
+        if (user.groups.includes("admins")) return [];
+        if (throws) throw new Error("is for admins");
+        return [{ path: "metadata.labels.tier", message: "is for admins" }];
+      },
+    };
+    const [free, gold] = ["free", "gold"].map((tier) => alarm("@a", { labels: { tier } }));
+    expect(review(step, gold, free, admission)).toMatchObject({ allowed: false, warnings: [] });
+  });
+
+  it("still warns of an old fault if the rule about the user does not apply", () => {
+    const admission: Admission = {
+      kind: ALARM_V2,
+      validate: (one, { user }) => [{ path: "spec", message: "tier" in one ? user.name : "bad" }],
+    };
+    const labeled = alarm("@a", { labels: { a: "" } });
+    expect(review("validate", labeled, alarm("@a"), admission)).toHaveProperty("allowed", true);
+  });
+
   it("passes the user", () => {
     const admission: Admission = {
       kind: ALARM_V2,
