@@ -3,7 +3,14 @@ import { errorMessage, isRecord } from "#api/base/index.ts";
 import { apiVersionOf } from "#api/meta/index.ts";
 
 import type { Conversion } from "./define.ts";
-import { computePatch, contentOf, isHollow, metadataOf, type Document } from "./documents.ts";
+import {
+  computePatch,
+  contentOf,
+  isHollow,
+  metadataOf,
+  parseExactly,
+  type Document,
+} from "./documents.ts";
 
 /**
  * Returns the object in the version `apiVersion`. The user's functions may change `object`. Throws
@@ -20,27 +27,41 @@ export function convert(conversion: Conversion, object: Document, apiVersion: st
 }
 
 /**
- * Like {@link convert}, but also throws if the way back lacks a field. Any write through the other
- * version, even of a label, would delete that field for good.
+ * Like {@link convert}, but also throws if the way back lacks or changes a value. Any write through
+ * the other version, even of a label, would store that damage for good.
  */
 export function convertWhole(
   conversion: Conversion,
   object: Document,
   apiVersion: string,
 ): Document {
-  const original = copyOf(object);
+  const original = comparableOf(object);
   const result = convert(conversion, object, apiVersion);
-  const back = copyOf(convert(conversion, copyOf(result), String(original["apiVersion"])));
-  const lost = computePatch(contentOf(back), contentOf(original)).find(
-    ({ op, value }) => op === "add" && value !== null && !isHollow(value),
-  );
-  if (lost === undefined) return result;
-  const fix = "convert that field in both directions, or keep it in an annotation";
-  throw new Error(`${refusalOf(original, apiVersion)}: it would lose ${lost.path}; ${fix}`);
+  const copy = parseExactly(JSON.stringify(result)) as Document;
+  const back = comparableOf(convert(conversion, copy, String(original["apiVersion"])));
+  const [damage] = computeDamage(contentOf(original), contentOf(back));
+  if (damage === undefined) return result;
+  const fix = "convert that field exactly in both directions, or keep it in an annotation";
+  throw new Error(`${refusalOf(original, apiVersion)}: it would ${damage}; ${fix}`);
 }
 
-function copyOf(object: Document): Document {
-  return JSON.parse(JSON.stringify(object)) as Document;
+/**
+ * Describes the values that a round trip lost or changed. The parts of objects that server-side
+ * apply converts have nulls and empty maps for fields that were cut out, so those are no values. An
+ * added field, such as a default, destroys nothing.
+ */
+function computeDamage(original: unknown, back: unknown, root = ""): readonly string[] {
+  return computePatch(back, original, root)
+    .filter(({ op, value }) => op !== "remove" && value !== null && !isHollow(value))
+    .map(({ op, path }) => `${op === "add" ? "lose" : "change"} ${path}`);
+}
+
+/** A copy as it would be sent. Long integers become bigints, so that every digit counts. */
+function comparableOf(object: Document): Document {
+  const text = JSON.stringify(object);
+  const exact = (_key: string, value: unknown, context?: { readonly source?: string }): unknown =>
+    /^-?\d{16,}$/.test(context?.source ?? "") ? BigInt(context?.source ?? "") : value;
+  return JSON.parse(text, /[:,[]-?\d{16}/.test(text) ? exact : undefined) as Document;
 }
 
 function refusalOf(object: Document, apiVersion: string): string {

@@ -1,7 +1,7 @@
 // Takes apart and compares the JSON of kube objects whose type is not known.
 import { isDeepStrictEqual } from "node:util";
 
-import { isRecord } from "#api/base/index.ts";
+import { isRecord, parseJson } from "#api/base/index.ts";
 
 import type { JsonPatchOperation } from "../client/client.ts";
 
@@ -42,4 +42,19 @@ export function computePatch(
     const step = key.replaceAll("~", "~0").replaceAll("/", "~1");
     return computePatch(old.get(key), next.get(key), `${path}/${step}`);
   });
+}
+
+/**
+ * Parses JSON so that a conversion which copies an int64 does not round it. An integer beyond 2^53
+ * becomes a Number object that is written back with its original digits.
+ */
+export function parseExactly(text: string): unknown {
+  const rounded = parseJson(text);
+  if (rounded === undefined || !/[:,[]\s*-?\d{16}/.test(text)) return rounded;
+  const { rawJSON } = JSON as JSON & { readonly rawJSON: (source: unknown) => unknown };
+  return JSON.parse(text, (_key, value: unknown, context?: { readonly source: string }) =>
+    typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER
+      ? Object.assign(value, { toJSON: () => rawJSON(context?.source) })
+      : value,
+  );
 }

@@ -6,7 +6,7 @@ import { admit } from "./admit.ts";
 import { convertWhole } from "./convert.ts";
 import type { Admission, Conversion, Step, Webhook } from "./define.ts";
 import { admissionsOf, CONVERSION_PATH, conversionsOf, pathOf, STEPS } from "./define.ts";
-import { computePatch, type Document } from "./documents.ts";
+import { computePatch, parseExactly, type Document } from "./documents.ts";
 
 /** The webhook at one URL path. */
 export interface Route {
@@ -111,19 +111,4 @@ function converted(
     logger.error("webhook failed", { cause: errorMessage(cause) });
     return { result: { status: "Failure", message: errorMessage(cause) } };
   }
-}
-
-/**
- * Parses JSON so that a conversion which copies an int64 does not round it. An integer beyond 2^53
- * becomes a Number object that is written back with its original digits.
- */
-function parseExactly(text: string): unknown {
-  const rounded = parseJson(text);
-  if (rounded === undefined || !/[:,[]\s*-?\d{16}/.test(text)) return rounded;
-  const { rawJSON } = JSON as JSON & { readonly rawJSON: (source: unknown) => unknown };
-  return JSON.parse(text, (_key, value: unknown, context?: { readonly source: string }) =>
-    typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER
-      ? Object.assign(value, { toJSON: () => rawJSON(context?.source) })
-      : value,
-  );
 }
