@@ -129,7 +129,7 @@ function storedIfSame(
   );
 }
 
-/** True if a write changes only metadata, and the step throws for the stored object, whoever asks. */
+/** True if only metadata changes, and the step throws for the stored object, whoever asks. */
 function failedBefore(
   admission: Admission,
   step: Step,
