@@ -1,10 +1,16 @@
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, isRecord } from "#api/base/index.ts";
 import { apiVersionOf, type KindId } from "#api/meta/index.ts";
 
-import { convert } from "../webhooks/convert.ts";
+import { convert, convertWhole } from "../webhooks/convert.ts";
 import type { Conversion, Webhook } from "../webhooks/define.ts";
 import { conversionsOf, resourceOf, versionsOf } from "../webhooks/define.ts";
-import { computePatch, contentOf, isHollow } from "../webhooks/documents.ts";
+import {
+  computePatch,
+  contentOf,
+  isHollow,
+  metadataOf,
+  type Document,
+} from "../webhooks/documents.ts";
 import { frozen, type Json } from "./json.ts";
 
 /**
@@ -52,11 +58,6 @@ export class FakeVersions {
   faultOf(kind: KindId, object: Json): string | undefined {
     const conversion = this.#conversionOf(kind);
     if (conversion === undefined) return undefined;
-    const bare = {
-      apiVersion: object["apiVersion"],
-      kind: kind.kind,
-      metadata: object["metadata"],
-    };
     for (const other of versionsOf(conversion)) {
       let hint = "";
       try {
@@ -65,8 +66,12 @@ export class FakeVersions {
         if (paths.length > 0) {
           return `converting ${kind.kind} from ${kind.version} to ${other.version} and back changes ${paths.join(", ")}; convert each field, or keep it in an annotation`;
         }
+        const own = withForeignEntries(object);
+        const there = convertWhole(conversion, structuredClone(own), apiVersionOf(other));
+        convertWhole(conversion, structuredClone(there), apiVersionOf(kind));
         hint = "; server-side apply also converts objects without spec and status";
-        this.objectAs(kind, this.objectAs(other, bare));
+        convertWhole(conversion, bareOf(own), apiVersionOf(other));
+        convertWhole(conversion, bareOf(there), apiVersionOf(kind));
       } catch (cause: unknown) {
         return errorMessage(cause) + hint;
       }
@@ -77,6 +82,21 @@ export class FakeVersions {
   #conversionOf(kind: KindId): Conversion | undefined {
     return this.#conversions.size === 0 ? undefined : this.#conversions.get(resourceOf(kind));
   }
+}
+
+/** Adds a label and an annotation, which real objects get from other tools and a test's rarely have. */
+function withForeignEntries(object: Document): Document {
+  const metadata = { ...metadataOf(object) };
+  for (const key of ["labels", "annotations"]) {
+    const map = metadata[key];
+    metadata[key] = { ...(isRecord(map) ? map : {}), "of-another-tool": "kept" };
+  }
+  return { ...object, metadata };
+}
+
+/** A copy without spec and status. */
+function bareOf({ apiVersion, kind, metadata }: Document): Document {
+  return structuredClone({ apiVersion, kind, metadata });
 }
 
 /** The paths that differ. Added empty maps, which converting absent fields leaves, do not count. */

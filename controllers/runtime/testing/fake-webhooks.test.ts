@@ -65,6 +65,15 @@ it.each<[string, Partial<SpokeFunctions<Widget, Widget>>]>([
   ["changes /spec/text", { fromHub: ({ status }) => ({ spec: {}, status }) }],
   ["changes /status", { toHub: ({ spec }) => ({ spec }) }],
   ["without spec", { toHub: (one) => ({ spec: { text: (one as Widget).spec.text } }) }],
+  [
+    "lose /metadata/annotations/",
+    { toHub: (one) => ({ ...one, metadata: { annotations: { own: "x" } } }) },
+  ],
+  ["lose /metadata/labels/", { fromHub: (one) => ({ ...one, metadata: { labels: {} } }) }],
+  [
+    "lose /metadata/labels/.*without spec",
+    { toHub: (one) => (one.spec === undefined ? { metadata: { labels: {} } } : one) },
+  ],
 ])("a faulty conversion is reported: %s", async (message, functions) => {
   expect((await run(functions)).violations[0]).toMatch(new RegExp(`^webhooks: .*${message}`));
 });

@@ -39,3 +39,27 @@ describe("a field", () => {
     expect(trip(before, after)).not.toThrow();
   });
 });
+
+describe.each(["labels", "annotations"])("one of the %s", (key) => {
+  const having = (map: unknown): Document => ({ metadata: { [key]: map } });
+  const trip = (there: unknown, back: unknown) => () =>
+    toHub(having({ a: "796" }), { toHub: () => having(there), fromHub: () => having(back) });
+
+  it.each([
+    ["dropped for the conversion's own", { own: "x" }, {}, "lose"],
+    ["dropped with all others", undefined, undefined, "lose"],
+    ["moved to a field and rounded", {}, { a: "700" }, "change"],
+    ["copied to a field and rounded", { a: "796" }, { a: "700" }, "change"],
+  ])("must not be %s", (_what, there, back, verb) => {
+    expect(trip(there, back)).toThrow(`it would ${verb} /metadata/${key}/a`);
+  });
+
+  it.each([
+    ["moved to a field and back", {}, { a: "796" }],
+    ["overwritten by the field that it carries", { a: "5" }, {}],
+    ["confirmed by the field that it carries", { a: "796" }, {}],
+    ["unset with the field that it carries", { a: undefined }, {}],
+  ])("may be %s", (_what, there, back) => {
+    expect(trip(there, back)).not.toThrow();
+  });
+});

@@ -12,6 +12,9 @@ import {
   type Document,
 } from "./documents.ts";
 
+/** The API server lets a conversion change no other metadata. */
+const METADATA_MAPS = ["labels", "annotations"];
+
 /**
  * Returns the object in the version `apiVersion`. The user's functions may change `object`. Throws
  * if one of them does, or if a version is unknown.
@@ -27,8 +30,8 @@ export function convert(conversion: Conversion, object: Document, apiVersion: st
 }
 
 /**
- * Like {@link convert}, but also throws if the way back lacks or changes a value. Any write through
- * the other version, even of a label, would store that damage for good.
+ * Like {@link convert}, but also throws if the way back lacks or changes a value, label or
+ * annotation. Any write through the other version would store that damage for good.
  */
 export function convertWhole(
   conversion: Conversion,
@@ -40,9 +43,42 @@ export function convertWhole(
   const copy = parseExactly(JSON.stringify(result)) as Document;
   const back = comparableOf(convert(conversion, copy, String(original["apiVersion"])));
   const [damage] = computeDamage(contentOf(original), contentOf(back));
-  if (damage === undefined) return result;
-  const fix = "convert that field exactly in both directions, or keep it in an annotation";
-  throw new Error(`${refusalOf(original, apiVersion)}: it would ${damage}; ${fix}`);
+  const refusal = (what: string, fix: string): Error =>
+    new Error(`${refusalOf(original, apiVersion)}: it would ${what}; ${fix}`);
+  if (damage !== undefined) {
+    throw refusal(
+      damage,
+      "convert that field exactly in both directions, or keep it in an annotation",
+    );
+  }
+  for (const key of METADATA_MAPS) {
+    const [entry] = computeEntryDamage(key, original, result, back);
+    if (entry !== undefined) throw refusal(entry, `return all ${key} of the object with your own`);
+  }
+  return result;
+}
+
+/**
+ * Describes the damage to the labels or the annotations. An entry that carries a field may be stale
+ * in the version that has the field, so the conversion may overwrite it or set it to undefined, and
+ * the way back may remove it. A way back that removes too much is refused when it is really taken.
+ */
+function computeEntryDamage(
+  key: string,
+  original: Document,
+  result: Document,
+  back: Document,
+): readonly string[] {
+  const mapOf = (object: Document): Document => {
+    const map = metadataOf(object)[key];
+    return isRecord(map) ? map : {};
+  };
+  const [there, after] = [mapOf(result), mapOf(back)];
+  const mustReturn = Object.entries(mapOf(original)).filter(([name, value]) => {
+    if (!Object.hasOwn(there, name)) return true;
+    return Object.hasOwn(after, name) && (there[name] ?? value) === value;
+  });
+  return computeDamage(Object.fromEntries(mustReturn), after, `/metadata/${key}`);
 }
 
 /**
@@ -85,8 +121,7 @@ function cross(
   if (!isRecord(result) || result instanceof Promise) {
     throw new TypeError(`${direction} must return an object`);
   }
-  // The API server lets a conversion change no other metadata.
-  for (const key of ["labels", "annotations"]) {
+  for (const key of METADATA_MAPS) {
     if (key in metadataOf(result)) metadata[key] = metadataOf(result)[key];
   }
   const apiVersion = direction === "toHub" ? apiVersionOf(hub) : spokeVersion;
