@@ -140,4 +140,14 @@ describe("a project that is made in a clone", () => {
     // The API server answers 429 while it fills its cache of a new kind.
     expect((await log).replaceAll(/.*: 429 storage.*/g, "")).not.toMatch(/"level":"(warn|error)"/);
   });
+
+  it("exempts the namespace of the release from an admission of Pods", async () => {
+    const source = `import { KINDS } from "oaas-operator/runtime";
+export const webhooks = [{ kind: KINDS.Pod, validate: () => [] }];`;
+    await writeFile(join(folder, "src/webhooks.ts"), source);
+    await shell("npm run manifests");
+    const rendered = await shell("helm template chart --namespace 123 --set image=sites");
+    expect(rendered).not.toContain("helm-release-namespace");
+    expect(rendered).toMatch(/- kube-system\s+- "123"/);
+  });
 });
