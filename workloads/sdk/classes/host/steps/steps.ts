@@ -100,11 +100,12 @@ export class Steps {
     };
     this.journal = new Journal(run, records, store, what.call);
     this.#calls = new CallRecords(what, this.journal);
-    const isBusy = (held: readonly Task[]): boolean => this.#isBusy(held);
-    const isResting = (): boolean =>
+    const isBusy = (held: readonly Task[]): boolean =>
+      this.#delivery.isBusy || !this.#runningBeside(held).every(isWait);
+    const isResting = (held: readonly Task[]): boolean =>
       !this.#delivery.isBusy &&
       run.waits.isEmpty &&
-      this.#running.size === this.gate?.waits.resting;
+      this.#runningBeside(held).length === this.gate?.waits.resting;
     const parts = { run, journal: this.journal, calls: this.#calls, isBusy, isResting };
     this.replay = new Replay(what, parts);
     this.reads = new Reads(this.journal, this.#warn);
@@ -296,10 +297,10 @@ export class Steps {
     return !this.#taken.has(meant) && !this.replay.isSkipped(meant);
   }
 
-  #isBusy(held: readonly Task[]): boolean {
+  /** The running tasks, without the steps that wait for one of these held tasks. */
+  #runningBeside(held: readonly Task[]): readonly Task[] {
     const blocked = new Set(held.flatMap(({ around }) => scopesOf(around).map(({ name }) => name)));
-    const isActive = (task: Task): boolean => !isWait(task) && !blocked.has(task.slot);
-    return this.#delivery.isBusy || [...this.#running].some(isActive);
+    return [...this.#running].filter(({ slot }) => !blocked.has(slot));
   }
 
   /**
@@ -338,7 +339,12 @@ export class Steps {
     const verdict = held && (await held);
     if (verdict === "passed") return false;
     if (verdict === "paired") return await this.#perform(asked, inner);
-    const end = await (replayed ?? this.#execute(task));
+    let end: StepRecord | StepFailure;
+    try {
+      end = await (replayed ?? this.#execute(task));
+    } finally {
+      this.#running.delete(task);
+    }
     this.replay.deliver(
       task,
       !replayed && "kind" in end,
@@ -439,10 +445,7 @@ export class Steps {
       (value): Settled => ({ value }),
       (error: unknown): Settled => ({ error }),
     );
-    if ("error" in settled && settled.error instanceof Halt) {
-      this.#running.delete(task);
-      throw settled.error;
-    }
+    if ("error" in settled && settled.error instanceof Halt) throw settled.error;
     this.openTasks.delete(task);
     // A task that was added before recorded ones is delivered before them in every attempt.
     const number = this.replay.isBehind ? this.replay.lastDelivered : this.journal.nextNumber();

@@ -1,4 +1,6 @@
 // Attempts on other code that TestWorld cannot make: after a lost record, and with --accept-code.
+import { setTimeout as delay } from "node:timers/promises";
+
 import { describe, expect, it } from "@jest/globals";
 
 import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
@@ -8,15 +10,18 @@ import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { sleep } from "../../api/waits.ts";
 import { ScriptedCall, type Ended, type Tools } from "../../testing/scripted-call.ts";
+import { reportStored } from "./stored-calls.ts";
 
 const PATIENCE_MS = 30_000;
 const SEEDED = { holds: true, hasScopedKeys: true, seed: "seed" };
 const ACCEPT = { acceptsCode: true };
+const NO_NEWS = { nowMs: 2, notices: 0, mustAsk: false };
 
 /**
  * A call whose code is a list of words, which is also its revision: "pay:1" is a nested call, "~a"
  * a sleep, "!" a failure, "=" a write to another object, and any other word a step.
  * "s>a,b" is a step with the tasks a and b inside, and "?a" catches the failure of a.
+ * "a&b" runs both at once, " | " separates concurrent branches, and "_" is a short pause.
  * A sleep is over in the next attempt.
  */
 function open(isWorkflow: boolean, base: AttemptTerms = SEEDED) {
@@ -31,6 +36,8 @@ function open(isWorkflow: boolean, base: AttemptTerms = SEEDED) {
       if (word === "!") throw new Error("down");
       if (word.startsWith("?")) await act(word.slice(1)).catch(String);
       else if (inner !== undefined) await step(name, () => actAll(inner.split(",")));
+      else if (word.includes("&")) await Promise.all(word.split("&").map(act));
+      else if (word === "_") await delay(50);
       else if (word.startsWith("~")) await sleep(word, { after: 1 });
       else if (word === "=") await self.object("p.C/0/other").set("a", 1);
       else if (argument === undefined) await step(word, () => job.requests.push(word));
@@ -39,7 +46,7 @@ function open(isWorkflow: boolean, base: AttemptTerms = SEEDED) {
     const actAll = async (words: readonly string[]): Promise<void> => {
       for (const word of words) await act(word);
     };
-    await actAll(code.split(" "));
+    await Promise.all(code.split(" | ").map((branch) => actAll(branch.split(" "))));
   };
   const job: ScriptedCall = new ScriptedCall(
     isWorkflow ? { workflow: true } : { durable: true },
@@ -279,6 +286,53 @@ it.concurrent(
     expect(report?.decision).toContain("is not checked beyond the call of log");
     await run(code, ACCEPT);
     expect(effects()).toBe("charge log log");
+  },
+  PATIENCE_MS,
+);
+
+it.concurrent(
+  "a dry run says that it stops before a call that an acceptance would repeat",
+  async () => {
+    const { run } = open(true);
+    const code = "pay:2 log:1 ?s>! pay:1";
+    await run("pay:1 !");
+    await run(code, ACCEPT);
+    const { report } = await run(code, { ...ACCEPT, isCheck: true });
+    expect(report?.decision).toContain('is not checked beyond step "s"');
+  },
+  PATIENCE_MS,
+);
+
+it.concurrent.each([
+  ["_ pay:1", "pay:2", true],
+  ["s>_,pay:1", "s>pay:2", true],
+  ["_ pay:1", "_ pay:1 | pay:2", undefined],
+])(
+  "beside a stored child, a branch that changes from %s to %s does not hang",
+  async (before, after, isCodeChanged) => {
+    const { job, run } = open(true);
+    const terms = { workflow: { secret: "s", wait: undefined, news: NO_NEWS } };
+    let isRefused = true;
+    job.world.invoke = async (_ref, method) => {
+      for (; method === "child"; await delay(100, null, { ref: false })) await reportStored(true);
+      if (isRefused) throw new GrpcFailure(5, "NO_FUNCTION", "no");
+      return null;
+    };
+    await run(`child:1 | ${before}`, terms);
+    isRefused = false;
+    expect((await run(`child:1 | ${after}`, terms)).report?.isCodeChanged).toBe(isCodeChanged);
+  },
+  PATIENCE_MS,
+);
+
+it.concurrent(
+  "a call whose step fails while its start is stored does not keep the replay busy",
+  async () => {
+    const { job, run } = open(true);
+    const { recordStep } = { ...job.world };
+    job.world.recordStep = (...record) => delay(5).then(() => recordStep(...record));
+    await run("s>pay:1,!");
+    expect((await run("?s>log:1&! t>pay:2")).report?.isCodeChanged).toBe(true);
   },
   PATIENCE_MS,
 );

@@ -62,8 +62,8 @@ export interface ReplayParts {
   readonly calls: CallRecords;
   /** Whether the method will get a result although these tasks are held. */
   readonly isBusy: (held: readonly Task[]) => boolean;
-  /** Whether all tasks that have started are waits or stored children. */
-  readonly isResting: () => boolean;
+  /** Whether only waits and stored children have started, apart from the steps around `held`. */
+  readonly isResting: (held: readonly Task[]) => boolean;
 }
 
 interface Held {
@@ -227,9 +227,7 @@ export class Replay {
   /** Called before an effect starts. A check ends here. */
   beginEffect(task: Task): void {
     if (this.#what.call.terms?.isCheck !== true) return;
-    const isUndecided =
-      this.isBehind || (this.#accepts && this.history.unreachedWrites().length > 0);
-    if (isUndecided && !this.#isPastPreview) {
+    if ((this.isBehind || this.#accepts) && !this.#isPastPreview) {
       this.#decisions.add(`is not checked beyond ${nameOf(task)}, which has no result yet`);
     }
     throw this.#parts.run.abandon(new Replayed());
@@ -369,10 +367,12 @@ export class Replay {
 
   #tick(idleMs: number): void {
     const { run, isBusy, isResting } = this.#parts;
-    let hasMoved = !run.waits.isEmpty || isBusy([...this.#held].map(({ task }) => task));
+    const held = [...this.#held].map(({ task }) => task);
+    let hasMoved = !run.waits.isEmpty || isBusy(held);
     try {
-      if (!hasMoved) hasMoved = this.#choose(idleMs);
-      else if (this.#late.size > 0 && isResting()) this.#passBesideInserted();
+      // Only an inserted child can come before the missing tasks, so no other one is awaited.
+      if (!hasMoved || (this.#late.size === 0 && isResting(held))) hasMoved = this.#choose(idleMs);
+      else if (isResting(held)) this.#passBesideInserted();
     } catch (cause: unknown) {
       // The call is parked, or the journal has no room for the mark of a choice.
       run.abandon(cause);
