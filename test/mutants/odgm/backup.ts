@@ -10,7 +10,9 @@ const inSnapshots = testsOf(`${KV}/snapshots.test.ts`);
 const ONE_MOMENT = inSnapshots("copies the range as of one moment while checkpoints change it");
 
 const inCuts = testsOf("test/conformance/odgm/backup/backup-cut.test.ts");
-const EXPIRY = inCuts("resumes its writes without the Job");
+const EXPIRY = inCuts(
+  "a raft partition resumes its writes without the Job, and then refuses to confirm",
+);
 
 /** Mutants of reads that span many event-loop turns while writes go on. */
 export const BACKUP_MUTANTS: readonly Mutant[] = [
