@@ -14,6 +14,7 @@ const FAILED = {
 it.each([
   ["a refused runtime", { observedGeneration: 1 }, true],
   ["a new runtime", { observedGeneration: 0 }, false],
+  ["a new runtime with the CRD's default", { observedGeneration: -1 }, false],
   ["an accepted runtime", { observedGeneration: 1, acceptedGeneration: 1 }, false],
 ])("a pass that throws does not change the verdict on %s", (_name, fields, expected) => {
   expect(wasNeverAccepted({ status: { ...fields, conditions: [FAILED] } })).toBe(expected);

@@ -31,7 +31,8 @@ export function wasNeverAccepted({ status }: Pick<ClassRuntime, "status">): bool
   const isStalled = status?.conditions?.some(({ type }) => type === conditions.STALLED) ?? false;
   // A pass that throws after an edit removes Stalled. Only then does it replace an earlier Ready.
   const ready = status?.conditions?.find(({ type }) => type === conditions.READY);
-  const wasStalled = ready?.reason === REASONS.ReconcileFailed && status?.observedGeneration !== 0;
+  const hadStatus = (status?.observedGeneration ?? 0) > 0;
+  const wasStalled = hadStatus && ready?.reason === REASONS.ReconcileFailed;
   return (isStalled || wasStalled) && status?.acceptedGeneration === undefined;
 }
 
