@@ -1,4 +1,4 @@
-import { apiVersionOf, type Condition } from "#api/meta/index.ts";
+import { apiVersionOf, REASONS, type Condition } from "#api/meta/index.ts";
 
 import { migrateManagedFields } from "../apply/migrate.ts";
 import { plain } from "../apply/plain.ts";
@@ -40,7 +40,8 @@ export interface StatusWrite {
 /** The options for writing a status. */
 export interface StatusWriteOptions {
   readonly signal: AbortSignal;
-  readonly outcome: Outcome["kind"];
+  /** Undefined for a withdrawal, which may leave no conditions and so is not checked. */
+  readonly outcome: Outcome["kind"] | undefined;
   /** Called before a write with the differing paths; returning false defers the write. */
   readonly mayWrite?: (paths: readonly string[]) => boolean;
 }
@@ -109,7 +110,8 @@ export class StatusWriter {
     if (left.length === 0) this.#accepted.delete(uid);
     else this.#accepted.set(uid, { content, left: JSON.stringify(left) });
     ownWrites.wrote(informers, kind, answer, keyOf(live));
-    this.#options.onWritten?.({ before: live, after: answer, outcome: options.outcome });
+    const { outcome } = options;
+    if (outcome !== undefined) this.#options.onWritten?.({ before: live, after: answer, outcome });
     return "written";
   }
 
@@ -123,6 +125,20 @@ export class StatusWriter {
     const others = (own?.conditions ?? []).filter(({ type }) => !SUMMARY.has(type));
     const observedGeneration = live.status?.observedGeneration ?? 0;
     return { ...own, observedGeneration, conditions: [...summary, ...others] };
+  }
+
+  /** Removes our report of a failed pass from an object that gets no status from us. */
+  async withdrawFailure(
+    live: Live<{ readonly status?: Partial<StatusDocument> }>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const isFailure = ({ reason }: Condition): boolean => reason === REASONS.ReconcileFailed;
+    if (live.status?.conditions?.some(isFailure) !== true) return;
+    const own = (await this.#ownStatus(live, signal)) as typeof live.status | undefined;
+    if (own?.conditions?.some(isFailure) !== true) return;
+    const conditions = own.conditions.filter((one) => !isFailure(one));
+    const status = { ...own, observedGeneration: live.status.observedGeneration ?? 0, conditions };
+    await this.write(live, status, { signal, outcome: undefined });
   }
 
   /** The status without the fields of other managers, which an apply would make ours too. */

@@ -12,7 +12,7 @@ import { Ending } from "./ending.ts";
 import { failureTextOf } from "./failure-text.ts";
 import { followUpMs, type Work } from "./follow-up.ts";
 import type { Pass, PassResult, StepsOptions } from "./steps.ts";
-import { isEdited, isHeld, renderChildren, retryOf, sooner, Steps } from "./steps.ts";
+import { isEdited, isHeld, retryOf, sooner, Steps } from "./steps.ts";
 import { isPassing } from "./tell.ts";
 import type { ChangeSet, Outcome, Refusal, Rendered } from "./types.ts";
 
@@ -121,6 +121,8 @@ export class Driver {
       if (this.ending.isSilentlyOverdue(live)) {
         const cause = new Error("the cleanup cannot run, because observe skips the object");
         await this.reportFailure(key, cause, signal);
+      } else if (!deleting && this.#options.controller.writesStatus !== false) {
+        await this.#options.statusWriter.withdrawFailure(live, signal);
       }
       return { kind: "gone" };
     }
@@ -204,9 +206,8 @@ export class Driver {
 
   /** Observes the effect of the pass's calls. Returns the delay of the next pass, if one is due. */
   async #afterCalls(pass: Pass, done: Work, changed: boolean): Promise<readonly number[]> {
-    const { key, live, plannedAt } = pass;
+    const { key } = pass;
     const { limits } = this.#options;
-    const { spec } = this.#steps;
     if (!(await this.#steps.observeEffect(pass))) {
       // The status must come to show changed children, however often `observe` fails.
       if (changed) limits.endFollowUps(keyText(key));
@@ -214,10 +215,8 @@ export class Driver {
     }
     // After a write to a child, the budget for such writes sets the pace.
     if (changed) return [];
-    const { observed } = pass;
-    const plan = spec.plan(observed, plannedAt, spec.defaults);
-    const wanted = renderChildren(spec, { live, observed, plan });
-    return followUpMs(limits, key, done, { calls: spec.calls?.(plan) ?? [], wanted });
+    const calls = this.#steps.spec.calls?.(pass.plan) ?? [];
+    return followUpMs(limits, key, done, { calls, wanted: this.#steps.render(pass) });
   }
 
   /** Runs after the status is written, so that a failing call does not hide a refusal. */

@@ -240,7 +240,9 @@ export class Ending {
 }
 
 function workOf(verdict: Finalization<unknown>): Work {
-  return { calls: verdict.kind === "done" ? [] : (verdict.calls ?? []), wanted: verdict };
+  const calls = verdict.kind === "done" ? [] : (verdict.calls ?? []);
+  // A new message is no reason to repeat a call.
+  return { calls, wanted: calls.length === 0 ? verdict : verdict.children };
 }
 
 /** True if the object stays: for finalizers, a Pod's grace period or a Namespace's content. */

@@ -1,5 +1,5 @@
 // Decides whether another pass follows one whose calls succeeded. No watch reports the effect of a
-// call, but the extra pass must not repeat one.
+// call. The extra pass repeats a call only if it must also change a child.
 
 import { isDeepStrictEqual } from "node:util";
 
@@ -10,7 +10,7 @@ import type { WriteLimits } from "./write-limits.ts";
 const FOLLOW_UPS_MAX = 8;
 const OBSERVE_RETRY_MS = 1_000;
 
-/** What a pass does: its calls, and its children or its finalizer's verdict. */
+/** What a pass does: its calls, and its children or its finalizer's last verdict. */
 export interface Work {
   readonly calls: readonly unknown[];
   readonly wanted: unknown;
@@ -34,6 +34,7 @@ export function followUpMs(
 }
 
 function isNew(next: Work, done: Work): boolean {
-  if (next.calls.length === 0) return !isDeepStrictEqual(next.wanted, done.wanted);
-  return !next.calls.some((call) => done.calls.some((made) => isDeepStrictEqual(call, made)));
+  const isMade = (call: unknown): boolean => done.calls.some((one) => isDeepStrictEqual(call, one));
+  if (!isDeepStrictEqual(next.wanted, done.wanted)) return true;
+  return next.calls.length > 0 && !next.calls.some(isMade);
 }

@@ -55,6 +55,45 @@ it("a call that holds the time is made once", async () => {
   expect(act).toHaveBeenCalledTimes(1);
 });
 
+it("a deadline that passes during a call is not lost", async () => {
+  const made: unknown[] = [];
+  const isDue = (now: Date) => now.getTime() >= dueAtMs;
+  const { clock } = setUp({
+    plan: (_object, now) => (isDue(now) ? "rotate" : "sync"),
+    calls: (call) => (made.includes(call) ? [] : [call]),
+    act: (calls): Promise<void> => sleep(clock, 2_000).then(() => void made.push(...calls)),
+    requeueAfterMs: (_object, call, now) => (call === "sync" ? dueAtMs - +now : undefined),
+  });
+  const dueAtMs: number = clock.nowMs() + 1_000;
+  await clock.advance(60_000);
+  expect(made).toEqual(["sync", "rotate"]);
+});
+
+it("a child that needs the effect of a call is created although the call remains", async () => {
+  let id: string | undefined;
+  const child = { apiVersion: "v1", kind: "ConfigMap", metadata: inShop("id") };
+  const { server, clock } = setUp({
+    labelPrefix: "a.io",
+    children: [{ kind: KINDS.ConfigMap }],
+    plan: () => id,
+    calls: () => ["ensure"],
+    act: () => Promise.resolve(void (id = "42")),
+    render: (_object, known) => (known === undefined ? [] : [child]),
+  });
+  await clock.advance(100);
+  expect(server.readAll(KINDS.ConfigMap)).toHaveLength(1);
+});
+
+it("a failure is withdrawn once observe skips the object", async () => {
+  const observe = jest.fn((): undefined => fail());
+  const { clock, manager, status, holding } = setUp({ computeStatus, observe });
+  await clock.advance(100);
+  expect(holding()).toEqual(["Reconciling"]);
+  observe.mockReturnValue(undefined);
+  await clock.advance(1_000);
+  expect([status()?.conditions ?? [], manager.isQuiet]).toEqual([[], true]);
+});
+
 it("a call counts although the observation after it throws", async () => {
   const probe = jest.fn();
   const act = jest.fn(() => Promise.resolve(void probe.mockImplementationOnce(fail)));

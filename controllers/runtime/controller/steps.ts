@@ -147,7 +147,8 @@ export class Steps {
 
   /**
    * Like {@link observeAgain}, but returns false if `observe` throws. The status must still record
-   * that the calls succeeded.
+   * that the calls succeeded. The plan keeps its time, so that a call which holds the time is not
+   * new, and `requeueAfterMs` still sees a deadline that has passed during the calls.
    */
   async observeEffect(pass: Pass): Promise<boolean> {
     let observed: unknown;
@@ -158,16 +159,16 @@ export class Steps {
       pass.log.warn("cannot observe the effect of a call", { cause: failureTextOf(cause) });
       return false;
     }
-    this.plan(pass, observed);
+    this.plan(pass, observed, pass.plannedAt);
     return true;
   }
 
   /** Gives the pass a new observation, if there is one, and the plan for it. */
-  plan(pass: Pass, observed: unknown): void {
+  plan(pass: Pass, observed: unknown, now = this.now()): void {
     if (observed === undefined) return;
     pass.observed = observed;
-    pass.plannedAt = this.now();
-    pass.plan = this.spec.plan(observed, pass.plannedAt, this.spec.defaults);
+    pass.plannedAt = now;
+    pass.plan = this.spec.plan(observed, now, this.spec.defaults);
   }
 
   /**

@@ -129,7 +129,7 @@ function storedIfSame(
   );
 }
 
-/** True if only metadata changes, and the step throws for the stored object, whoever asks. */
+/** True if only metadata changes, and the step throws for the stored object and any user. */
 function failedBefore(
   admission: Admission,
   step: Step,
