@@ -108,6 +108,12 @@ describe("the tutorial's operator", () => {
     await tutorial.follow(blocks);
   }, 420_000);
 
+  it("gives a new entry its finalizer before any pass", async () => {
+    const create = "kubectl -n reports create -f samples/calendar-entry.yaml --dry-run=server";
+    const finalizers = await tutorial.shell(`${create} -o jsonpath='{.metadata.finalizers}'`);
+    expect(finalizers).toBe('["jobs.example.com/calendar-entry"]');
+  });
+
   it("runs an edited template after an upgrade, prunes old Jobs and records Events", async () => {
     await tutorial.shell("helm upgrade scheduler ./chart -n scheduler --reuse-values --wait");
     const reports = world.kube.in("reports");

@@ -4,6 +4,8 @@ import { defineController, keyOf, KINDS, watch, type AnyController } from "oaas-
 import { httpCalendar, type Calendar, type Call } from "./calendar.ts";
 import { CALENDAR_ENTRY_V1 } from "./kind.ts";
 
+/** Keeps a deleted entry until the calendar has dropped it. */
+export const FINALIZER = "jobs.example.com/calendar-entry";
 const LABEL = "jobs.example.com/calendar";
 const NO_TOKEN = {
   reason: "NoToken",
@@ -57,7 +59,7 @@ export function calendarController(calendar: Calendar): AnyController {
       };
     },
     finalizer: {
-      name: "jobs.example.com/calendar-entry",
+      name: FINALIZER,
       timeoutMs: 300_000,
       escapeAnnotation: "jobs.example.com/skip-cleanup",
       finalize({ id, token, shown }) {

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { KINDS } from "oaas-operator/runtime";
 import { simulate, type Dice, type SimWorld } from "oaas-operator/runtime/testing";
 
+import { entryAdmission } from "./admission.ts";
 import type { Calendar } from "./calendar.ts";
 import { calendarController } from "./controller.ts";
 import { CALENDAR_ENTRY_V1 as ENTRY } from "./kind.ts";
@@ -34,6 +35,7 @@ for (let seed = 1; seed <= 10; seed++) {
     const { violations, trace } = await simulate({
       seed,
       kinds: [ENTRY],
+      webhooks: [entryAdmission],
       controllers: () => [calendarController(calendar)],
       actions: [apply, remove].map((run) => ({ name: run.name, run })),
       troubles: ({ server }) =>
