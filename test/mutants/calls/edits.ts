@@ -94,9 +94,21 @@ export const EDITS_MUTANTS: readonly Mutant[] = [
     id: "late-child-blocks-branches",
     breaks: "A child that accepted code starts late stops the other branches.",
     file: "workloads/sdk/classes/host/workflow/replay.ts",
-    find: " && isResting()",
-    replace: " && false",
+    find: "else if (isResting(held))",
+    replace: "else if (false)",
     killers: [story("edits")],
+  },
+  {
+    id: "parked-early-beside-child",
+    breaks: "A new call beside a stored child is parked before another branch has taken its twin.",
+    file: "workloads/sdk/classes/host/workflow/replay.ts",
+    find: "this.#late.size === 0 && isResting(held)",
+    replace: "false",
+    killers: [
+      replayed(
+        "beside a stored child, a branch that changes from _ pay:1 to _ pay:1 | pay:2 does not hang",
+      ),
+    ],
   },
   {
     id: "check-runs-step",

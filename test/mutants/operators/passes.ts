@@ -6,6 +6,7 @@ import { testsOf } from "../killer.ts";
 const RUNTIME = "controllers/runtime";
 const DRIVER = `${RUNTIME}/controller/driver.ts`;
 const inBackend = testsOf(`${RUNTIME}/controller/backend.test.ts`);
+const inRetries = testsOf(`${RUNTIME}/controller/retries.test.ts`);
 const inDefine = testsOf(`${RUNTIME}/controller/define.test.ts`);
 const inCreateOnly = testsOf(`${RUNTIME}/apply/create-only.test.ts`);
 const ESCAPES = "the finalizer's timeout and escape annotation work while";
@@ -21,6 +22,14 @@ export const PASS_MUTANTS: readonly Mutant[] = [
     killers: [
       inBackend("after a successful call the status shows its effect, and an Event reports it"),
     ],
+  },
+  {
+    id: "plan-after-call-moves-on",
+    breaks: "a call that holds the time is repeated",
+    file: `${RUNTIME}/controller/steps.ts`,
+    find: "this.plan(pass, observed, pass.plannedAt);",
+    replace: "this.plan(pass, observed);",
+    killers: [inRetries("a call that holds the time is made once")],
   },
   {
     id: "throw-not-reported",
