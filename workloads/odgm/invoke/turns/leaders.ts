@@ -149,7 +149,7 @@ export class Leaders {
     const elsewhere = object === "" ? undefined : collection.refusalAt(shard, object);
     const wrapping: Responder = {
       ok: ([answer = NOTHING]) => respond.ok([encoded(LeaderAnswerSchema, { body: answer })]),
-      fail: (failure) => respond.fail(failure),
+      fail: (failure) => respond.fail(object === "" ? withoutRedirect(failure) : failure),
     };
     if (elsewhere !== undefined) respond.fail(elsewhere);
     else handler({ collection, shard, object, body, timeoutMs: call.timeoutMs }, wrapping);
@@ -176,6 +176,15 @@ export class Leaders {
       fail: (failure) => done(failed(failure)),
     });
   }
+}
+
+/**
+ * No other partition can answer a question for this one. A redirect comes from a request that the
+ * handler has made, and the caller must not follow it.
+ */
+function withoutRedirect(failure: GrpcFailure): GrpcFailure {
+  if (failure.code !== "WRONG_PARTITION") return failure;
+  return refuse("SHARD_NOT_READY", failure.message, { cause: failure });
 }
 
 /** An older member of a protected class answers RULES_PENDING to every method that it lacks. */
