@@ -209,13 +209,20 @@ describe.each([{}, { durable: true }])("a method with %j", (options) => {
       ({ call, attempt }) => call("debit", attempt).then(() => call("credit")),
     ],
     [
+      "changes an argument after most of its time",
+      ({ call, attempt }) =>
+        after(20_000)
+          .then(() => call("debit", attempt))
+          .then(() => call("credit")),
+    ],
+    [
       "returns early",
       ({ call, attempt }) => attempt > 1 || call("debit").then(() => call("credit")),
     ],
   ])("fails before any new effect if its rerun %s", async (_what, body) => {
     const job = open(body);
     await job.attempt();
-    const { error } = await job.attempt();
+    const { error } = await job.attempt({ remainingMs: 900_000 });
     expect(String(error)).toContain("did not repeat its call of debit on p.C/0/other");
     expect(job.requests).toEqual(["debit", "credit"]);
     expect(job.lines).toEqual([expect.stringContaining("use send")]);

@@ -144,7 +144,10 @@ export class NestedCalls {
    */
   admit(name: string, within?: string): Promise<void> | undefined {
     if (within !== undefined || !this.#log.isAhead(name)) return this.seal(within);
+    // The wait is as long as the earlier run, so it could use up the time of every attempt.
+    const resume = this.#run.pause();
     return this.#log.catchUp().then(() => {
+      resume();
       this.#assertRepeated();
       return this.seal(within);
     });
