@@ -37,10 +37,12 @@ export function backsOffLong({ call }: Pending): boolean {
 
 /** The tasks at which the latest attempt of a call has stopped. */
 export function openVisitsOf(seen: Observations, path: string): readonly Visit[] {
-  const latest = seen.visits.findLast(({ run }) => run.path === path)?.run;
-  return seen.visits.filter(
+  const visits = seen.visits.filter(({ run }) => run.path === path);
+  // The attempt of a deposed leader may reach a task after its successor has stopped.
+  const latestId = visits.reduce((id, { run }) => Math.max(id, run.id), 0);
+  return visits.filter(
     (one) =>
-      one.run === latest &&
+      one.run.id === latestId &&
       one.endMs === undefined &&
       !("branches" in one.statement) &&
       !seen.failed.has(one),
