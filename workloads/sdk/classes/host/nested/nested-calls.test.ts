@@ -209,20 +209,13 @@ describe.each([{}, { durable: true }])("a method with %j", (options) => {
       ({ call, attempt }) => call("debit", attempt).then(() => call("credit")),
     ],
     [
-      "changes an argument after most of its time",
-      ({ call, attempt }) =>
-        after(20_000)
-          .then(() => call("debit", attempt))
-          .then(() => call("credit")),
-    ],
-    [
       "returns early",
       ({ call, attempt }) => attempt > 1 || call("debit").then(() => call("credit")),
     ],
   ])("fails before any new effect if its rerun %s", async (_what, body) => {
     const job = open(body);
     await job.attempt();
-    const { error } = await job.attempt({ remainingMs: 900_000 });
+    const { error } = await job.attempt();
     expect(String(error)).toContain("did not repeat its call of debit on p.C/0/other");
     expect(job.requests).toEqual(["debit", "credit"]);
     expect(job.lines).toEqual([expect.stringContaining("use send")]);
@@ -353,4 +346,14 @@ it("a durable call that meets an erased result is given up without its catch", a
   job.answer = (method) => (method === "credit" ? refusal("RESULT_ERASED") : null);
   expect((await job.attempt()).report).toMatchObject({ isFatal: true });
   expect(job.requests).toEqual(["debit", "credit"]);
+});
+
+it("a slow rerun reports its changed argument instead of timing out", async () => {
+  const job = new ScriptedCall({ durable: true, timeout: 8_000 }, async ({ call, attempt }) => {
+    await call("debit", attempt);
+    await call("credit");
+  });
+  job.answer = (method) => (method === "credit" ? conflict() : after(7_500, null));
+  await job.attempt();
+  expect(String((await job.attempt()).error)).toContain("did not repeat its call of debit");
 });
