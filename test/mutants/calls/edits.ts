@@ -160,6 +160,10 @@ export const EDITS_MUTANTS: readonly Mutant[] = [
     file: "workloads/sdk/classes/host/workflow/replay.ts",
     find: "||= isNewResult",
     replace: "||= false",
-    killers: [replayed("an acceptance ends at the result of a resumed call")],
+    killers: [
+      replayed(
+        "an acceptance ends at the result of a resumed call, where its dry run says that it stops",
+      ),
+    ],
   },
 ];
