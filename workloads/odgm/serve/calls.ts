@@ -42,6 +42,7 @@ import { checkNotErased } from "../shards/erasure.ts";
 import { readTables } from "../shards/objects.ts";
 import type { ReadWish, Shard } from "../shards/shard.ts";
 import { CallStreams } from "../watch/call-streams.ts";
+import { LeaderPolls } from "../watch/leader-polls.ts";
 import { VersionPolls } from "../watch/version-polls.ts";
 import { answerRead, answerWrite, forCaller, type ObjectAccess } from "./answers.ts";
 import { answerChanges } from "./changes.ts";
@@ -92,7 +93,8 @@ export class Calls {
   readonly #decoding: DecodeSettings;
   readonly #invocations: Invocations;
   readonly #callers: Callers | undefined;
-  readonly #polls: VersionPolls;
+  readonly #polls: LeaderPolls;
+  readonly #versions: VersionPolls;
   readonly #files: FileHost;
   readonly #draining = new AbortController();
   readonly #inspection: CallInspection;
@@ -127,7 +129,8 @@ export class Calls {
     const inspected = { ...parts, member, durable, queue, log, time: nodeTime };
     this.#inspection = new CallInspection(inspected, settings);
     this.census = new CallCensus(inspected);
-    this.#polls = new VersionPolls(member, settings, nodeTime);
+    this.#polls = new LeaderPolls(member, settings, nodeTime);
+    this.#versions = new VersionPolls(this.#polls, nodeTime);
     this.#streams = new CallStreams(member, settings, nodeTime);
     const secrets = new FileSecrets(settings.fileSecretsDir);
     this.#files = { member, settings, secrets, issuer, callers: parts.callers, read: this.#read };
@@ -233,7 +236,7 @@ export class Calls {
       case Method.ASK_LEADER:
         return this.#withRetries(call, respond, (...one) => this.leaders.answer(...one));
       case Method.AWAIT_VERSION:
-        return this.#polls.answer(this.#admit(call), respond);
+        return this.#versions.answer(this.#admit(call), respond);
       case Method.READ_STREAM:
         return this.#streams.answer(this.#admit(call), respond);
       case Method.READ_CHANGES:

@@ -25,6 +25,7 @@ import { refusalOfMark } from "../shards/slots.ts";
 import { countedStore } from "../shards/testing/row-beds.ts";
 import { Committer } from "../storage/committer.ts";
 import { LOOK_MS } from "./held-polls.ts";
+import { LeaderPolls } from "./leader-polls.ts";
 import { VersionPolls } from "./version-polls.ts";
 
 const ABC = ["a", "b", "c"] as MemberId[];
@@ -109,6 +110,7 @@ interface Poll {
 /** A member with one partition. */
 class Bed {
   readonly partition: Partition;
+  readonly leader: LeaderPolls;
   readonly polls: VersionPolls;
   readonly spec = { shardType: "Basic", members: [] };
   served: Partition["shard"];
@@ -126,7 +128,8 @@ class Bed {
       refusalAt: (_shard: unknown, id: string) => refusalOfMark(shard.slots.markOf(id), 0),
     };
     const member = { collection: () => collection } as unknown as Member;
-    this.polls = new VersionPolls(member, { idLengthMax: 160, entryKeys: true }, time, pollsMax);
+    this.leader = new LeaderPolls(member, { idLengthMax: 160, entryKeys: true }, time, pollsMax);
+    this.polls = new VersionPolls(this.leader, time);
   }
 
   async poll(stamp: string, isFromMember = true): Promise<Poll> {
@@ -305,7 +308,7 @@ it("a member bounds its polls, and fails them at shutdown", async () => {
   expect((await bed.poll("")).answer).toBe("OVERLOADED");
   first.cancel?.();
   expect((await bed.poll("")).answer).toMatchObject({ version: 0 });
-  bed.polls.close();
+  bed.leader.close();
   expect([first.answer, second.answer]).toEqual([undefined, "SHUTTING_DOWN"]);
   expect((await bed.poll("")).answer).toBe("SHUTTING_DOWN");
 });
