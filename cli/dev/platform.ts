@@ -159,6 +159,7 @@ async function openGateway(
     [GATEWAY_ENV_PREFIX + GATEWAY_ENV.listen]: address,
     [GATEWAY_ENV_PREFIX + GATEWAY_ENV.odgm]: `${LOOPBACK}:1`,
     [GATEWAY_ENV_PREFIX + GATEWAY_ENV.checkOrigins]: "true",
+    [GATEWAY_ENV_PREFIX + GATEWAY_ENV.sockets]: "true",
   });
   if (entry.kind === "invalid") throw new Error(entry.problems.join("\n"));
   const config = { ...entry.config, targets: { kind: "routed" } } as const;

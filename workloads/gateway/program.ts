@@ -10,6 +10,7 @@ import type { CallOptions } from "#workloads/platform/grpc/index.ts";
 import { GrpcServices, isGrpc, ServerCall } from "#workloads/platform/grpc/index.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import { processIncoming } from "#workloads/platform/incoming/index.ts";
+import { addMeasured } from "#workloads/platform/metrics/index.ts";
 import { exposeExpiry, openTlsFolder, type TlsFolder } from "#workloads/platform/tls/index.ts";
 import { isTracing } from "#workloads/platform/tracing/index.ts";
 
@@ -37,6 +38,8 @@ import { withPackageOrigins } from "./serve/package-origins.ts";
 import { serveApi } from "./serve/rest-objects.ts";
 import { serveRest, type RestOptions } from "./serve/rest.ts";
 import { openTlsPort } from "./serve/tls-port.ts";
+import { serveChannel } from "./socket/routes.ts";
+import { SocketServer } from "./socket/server.ts";
 import type { WatchHub } from "./watch/hub.ts";
 import { startWatches } from "./watch/start.ts";
 
@@ -152,7 +155,7 @@ function edges(
     readonly log: Logger;
     readonly embedding: Embedding | undefined;
   },
-): FrontHandlers {
+): FrontHandlers & { readonly upgrades: SocketServer | undefined } {
   const { dispatcher, metrics, ready, log } = parts;
   const { requestTimeoutMs, maxPayloadBytes } = config;
   const rest: RestOptions = {
@@ -178,7 +181,13 @@ function edges(
   };
   const serve = (exchange: Exchange): void =>
     serveRest(exchange, withPackageOrigins(rest, exchange, parts.table), serveApi);
+  const handle = (exchange: Exchange): void =>
+    serveChannel(exchange, withPackageOrigins(rest, exchange, parts.table));
+  const sockets = config.sockets ? new SocketServer({ handle, onFault: rest.onFault }) : undefined;
+  const about = { name: "oaas_gateway_sockets", help: "Open WebSockets", type: "gauge" } as const;
+  addMeasured(metrics.registry, about, () => [{ labels: {}, value: sockets?.size ?? 0 }]);
   return {
+    upgrades: sockets,
     http1: serve,
     http2: (stream, fields, inbound) => {
       if (isGrpc(fields)) return new ServerCall(stream, fields, grpc, inbound);
@@ -292,8 +301,11 @@ export async function startGateway(
     healthPort: health?.port,
     close: async (graceMs) => {
       ending = true;
+      const closed = front.close(graceMs);
+      // Watches end last, because their end would make all clients of sockets reconnect at once.
+      await handlers.upgrades?.close(graceMs);
       watches.close();
-      await front.close(graceMs);
+      await closed;
       await sources.stop();
       tokens.close();
       members.close();

@@ -32,3 +32,10 @@ patches:
       - op: add
         path: /spec/template/spec/containers/0/args/-
         value: --ost-image=oaas-operator.local/ost:dev
+  - target:
+      kind: Deployment
+      name: gateway
+    patch: |
+      - op: add
+        path: /spec/template/spec/containers/0/args/-
+        value: --sockets

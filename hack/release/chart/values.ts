@@ -273,6 +273,7 @@ function gatewayCallers(): Group["values"] {
       credentials: value('Whether their cookies count; not with "*".', SWITCH, false),
     }),
     checkOrigins: value("True refuses calls and writes from unlisted origins.", SWITCH, false),
+    sockets: value("True accepts WebSockets, which bypass path rules of a proxy.", SWITCH, false),
     sandboxResponses: value(
       "True keeps browsers from running scripts in responses.",
       SWITCH,

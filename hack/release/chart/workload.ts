@@ -83,6 +83,7 @@ const SWITCHES: Readonly<Record<string, readonly (readonly [flag: string, value:
   gateway: [
     ["cors-credentials", "($.Values.gateway.cors).credentials"],
     ["check-origins", "$.Values.gateway.checkOrigins"],
+    ["sockets", "$.Values.gateway.sockets"],
     ["sandbox-responses", "$.Values.gateway.sandboxResponses"],
   ],
 };

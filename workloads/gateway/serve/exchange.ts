@@ -2,8 +2,8 @@ import type { HeaderSource } from "#workloads/core/net/rest/index.ts";
 import type { BodyResult } from "#workloads/platform/bytes/index.ts";
 
 /**
- * One REST request and its response, the same for HTTP/1.1 (http1-exchange.ts) and HTTP/2
- * (http2-exchange.ts), so that there is one handler.
+ * One REST request and its response, the same for HTTP/1.1 (http1-exchange.ts), HTTP/2
+ * (http2-exchange.ts) and a WebSocket (../socket/channel.ts), so that there is one handler.
  *
  * Only the first call of `respond` or `openStream` answers; later calls do nothing.
  */
@@ -36,11 +36,16 @@ export interface Exchange {
    * its stream was ended.
    */
   onGone(listener: () => void): void;
+  /**
+   * Sets the listener for the texts that the client sends, in order. Only a WebSocket's channel has
+   * it. The listener applies its own limits on size and rate; texts before it is set are dropped.
+   */
+  onMessage?(listener: (text: string) => void): void;
 }
 
 /** The body of a streamed response. */
 export interface ResponseStream {
-  /** Whether written bytes are still buffered in this process. */
+  /** Whether the writer should wait for `onDrained`. A write need not make the stream busy. */
   readonly isBusy: boolean;
   /** The bytes must not change afterwards. */
   write(bytes: Uint8Array): void;

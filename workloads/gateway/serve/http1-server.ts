@@ -1,4 +1,4 @@
-import { Server, STATUS_CODES, type ServerResponse } from "node:http";
+import { Server, STATUS_CODES, type IncomingMessage, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
 import { GATEWAY_IDLE_TIMEOUT_MS } from "#api/workload/oaas/programs/gateway.ts";
@@ -15,7 +15,7 @@ const HEAD_MS_MAX = 60_000;
 /** The time limit for receiving a whole request, including its body. */
 const REQUEST_MS_MAX = 300_000;
 /** Allows for the largest token, plus 8 KiB for the request line and all other headers. */
-const HEAD_BYTES_MAX = TOKEN_BYTES_MAX + 8 * 1024;
+export const HEAD_BYTES_MAX = TOKEN_BYTES_MAX + 8 * 1024;
 /** The interval at which connections are checked for timeouts. */
 const SWEEP_MS = 1_000;
 /** How long idle connections stay open at shutdown, since a request may be in flight. */
@@ -23,8 +23,19 @@ const LAST_REQUEST_MS = 500;
 /** How long a refused client may keep sending; see http1-exchange.ts. */
 const LINGER_MS = 5_000;
 
+/** Takes over the connections whose request asks for another protocol. */
+export interface Upgrades {
+  /** The connections that it has taken. */
+  readonly readers: Iterable<Reader>;
+  /** If false, the request is served as if it had no Upgrade header. */
+  wants(request: IncomingMessage): boolean;
+  /** `head` has the bytes that were read after the request. */
+  take(request: IncomingMessage, socket: Socket, head: Buffer, inbound?: Inbound): void;
+}
+
 /** The request handlers of a server. */
 export interface Http1Options {
+  readonly upgrades?: Upgrades | undefined;
   readonly handle: (exchange: Exchange) => void;
   /** Called with an exception of `handle` or its listeners. The client was answered with 500. */
   readonly onFault: (cause: unknown) => void;
@@ -72,6 +83,7 @@ export class Http1Server extends Server<typeof Http1Message> {
       requestTimeout: REQUEST_MS_MAX,
       connectionsCheckingInterval: SWEEP_MS,
       maxHeaderSize: HEAD_BYTES_MAX,
+      shouldUpgradeCallback: (request) => options.upgrades?.wants(request) === true,
     });
     // No limit but the size of the head: Node silently drops headers beyond this count.
     this.maxHeadersCount = 0;
@@ -92,6 +104,7 @@ export class Http1Server extends Server<typeof Http1Message> {
     this.removeAllListeners("connection");
     this.on("request", (request, response) => this.#take(request, response, false));
     this.on("checkContinue", (request, response) => this.#take(request, response, true));
+    this.on("upgrade", (request, _socket, head) => this.#upgrade(request, head));
     this.on("clientError", refuse);
     const sweeper = setInterval(() => this.#sweep(), SWEEP_MS).unref();
     this.once("close", () => clearInterval(sweeper));
@@ -185,6 +198,19 @@ export class Http1Server extends Server<typeof Http1Message> {
     socket.pause();
     // One read can hold thousands of pipelined requests.
     inbound?.update();
+  }
+
+  /** Hands a connection over, so that the idle sweep and the shutdown no longer apply to it. */
+  #upgrade(request: Http1Message, head: Buffer): void {
+    const { socket } = request;
+    const line = this.#lines.get(socket);
+    // The answer to an earlier request would end up among the frames of the new protocol.
+    if (line === undefined || line.exchanges.length > 0) {
+      socket.destroy();
+      return;
+    }
+    this.#lines.delete(socket);
+    this.#options.upgrades?.take(request, socket, head, line.inbound);
   }
 
   #begin(exchange: Http1Exchange): void {

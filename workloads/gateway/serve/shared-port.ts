@@ -13,7 +13,7 @@ import type { Inbound, IncomingLimits } from "#workloads/platform/incoming/index
 import { ConnectionLimit, processIncoming } from "#workloads/platform/incoming/index.ts";
 
 import type { Exchange } from "./exchange.ts";
-import { Http1Server } from "./http1-server.ts";
+import { Http1Server, type Upgrades } from "./http1-server.ts";
 import { IDENTITY_HEADERS, withoutHeaders } from "./identity-headers.ts";
 import { createTlsPort, type TlsPortOptions } from "./tls-port.ts";
 
@@ -21,6 +21,8 @@ import { createTlsPort, type TlsPortOptions } from "./tls-port.ts";
 export interface FrontHandlers {
   http1(exchange: Exchange): void;
   http2(stream: Stream, fields: FieldList, inbound: Inbound): StreamListener;
+  /** Takes the WebSockets of all ports. Its owner closes them at shutdown. */
+  readonly upgrades?: Upgrades | undefined;
 }
 
 /** Limits on clients, and where violations are reported. */
@@ -133,6 +135,7 @@ class Servers {
     this.#incoming = incoming;
     this.connections = new ConnectionLimit(incoming, options.connectionsMax, options.onCut);
     this.http1 = new Http1Server({
+      upgrades: handlers.upgrades,
       handle: (exchange) => handlers.http1(exchange),
       onFault: (cause) => log.error("a request has failed", { error: errorReasons(cause) }),
     });
@@ -172,7 +175,11 @@ export async function startFront(
   const { log, publicListen, tls } = options;
   const servers = new Servers(handlers, options);
   const { http1, http2, connections } = servers;
-  const readers = (): Iterable<Reader> => [...http1.readers, ...http2.all];
+  const readers = (): Iterable<Reader> => [
+    ...http1.readers,
+    ...http2.all,
+    ...(handlers.upgrades?.readers ?? []),
+  ];
   const unread = new UnreadAnswers(readers, {
     bytesMax: options.unreadBytesMax,
     log,

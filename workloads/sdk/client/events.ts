@@ -26,11 +26,12 @@ export async function* eventsOf(
   }
   const events: EventSourceMessage[] = [];
   const parser = createParser({ onEvent: (event) => void events.push(event) });
-  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  const reader = (body as ReadableStream<Uint8Array>).getReader();
+  const decoder = new TextDecoder();
   for (;;) {
     const { done, value } = await inTime(reader.read());
     if (done) return undefined;
-    parser.feed(value);
+    parser.feed(decoder.decode(value, { stream: true }));
     yield events.splice(0);
   }
 }

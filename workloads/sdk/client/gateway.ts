@@ -4,6 +4,8 @@ import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 import { decodeValue } from "../classes/state/revive.ts";
 import { encodeValue } from "../classes/state/values.ts";
 import { faultOf, networkFault, type Fault } from "./errors.ts";
+import { EVENT_STREAM } from "./events.ts";
+import { SocketOrFallback } from "./socket-fallback.ts";
 
 /** The address of the gateway and the credential of the caller. */
 export interface ConnectOptions {
@@ -18,7 +20,7 @@ export interface ConnectOptions {
    * retries off.
    */
   readonly retryMs?: number | undefined;
-  /** Replaces the global `fetch`. */
+  /** Replaces the global `fetch`. Watches and streams then use it too, and no WebSocket. */
   readonly fetch?: typeof fetch | undefined;
 }
 
@@ -29,6 +31,12 @@ export interface GatewayRequest {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string;
+  /**
+   * Called when a WebSocket's channel for this request was answered with 200, and never over HTTP.
+   * `send` passes a text to the gateway, in order. It does nothing once the channel has ended, and
+   * throws a RangeError if the text does not fit into a frame.
+   */
+  readonly onUplink?: (send: (text: string) => void) => void;
 }
 
 /** How one attempt at a request has ended. */
@@ -57,6 +65,8 @@ export class Gateway {
   /** Classes that have refused an idempotency key, because their shards (Mst) store none. */
   readonly keyless = new Set<string>();
   readonly #options: ConnectOptions;
+  /** Undefined if streams can only use `fetch`. */
+  readonly #streams: SocketOrFallback | undefined;
 
   constructor(options: ConnectOptions) {
     const page = (globalThis as { readonly location?: { readonly href: string } }).location?.href;
@@ -68,6 +78,9 @@ export class Gateway {
     this.retryMs = options.retryMs ?? RETRY_MS;
     this.canRenew = typeof options.token === "function";
     this.#options = options;
+    const hasSocket = options.fetch === undefined && typeof WebSocket === "function";
+    const settings = { url: this.url, isPage: page !== undefined, resumes: this.retryMs > 0 };
+    this.#streams = hasSocket ? new SocketOrFallback(settings) : undefined;
   }
 
   /** The caller's replacement for the global `fetch`, if there is one. */
@@ -104,10 +117,20 @@ export class Gateway {
     }
   }
 
+  /** Sends a request. That for an event stream needs a signal, which must abort after its use. */
   async send(request: GatewayRequest, headers: Headers, signal?: AbortSignal): Promise<Response> {
-    const { method, path, body = null } = request;
+    const { method, path, body, onUplink } = request;
     const send = this.#options.fetch ?? fetch;
-    return await send(this.url + path, { method, headers, body, signal: signal ?? null });
+    const overHttp = (until: AbortSignal | null): Promise<Response> =>
+      send(this.url + path, { method, headers, body: body ?? null, signal: until });
+    const isStream = method === "POST" && headers.get("accept") === EVENT_STREAM;
+    if (!isStream || signal === undefined || this.#streams === undefined) {
+      return await overHttp(signal ?? null);
+    }
+    const fields: Record<string, string> = {};
+    headers.forEach((value, name) => (fields[name] = value));
+    const asked = { path, headers: fields, body: body ?? "", signal, onUplink };
+    return await this.#streams.send(asked, overHttp);
   }
 }
 

@@ -49,6 +49,7 @@ export const GATEWAY_ENV = {
   corsOrigins: "CORS_ORIGINS",
   corsCredentials: "CORS_CREDENTIALS",
   checkOrigins: "CHECK_ORIGINS",
+  sockets: "SOCKETS",
   sandboxResponses: "SANDBOX_RESPONSES",
   publicUrl: "PUBLIC_URL",
   trustedProxies: "TRUSTED_PROXIES",
@@ -137,6 +138,8 @@ export interface GatewayConfig {
   readonly corsCredentials: boolean;
   /** Refuses calls and writes from web pages of other origins that are not listed. */
   readonly checkOrigins: boolean;
+  /** Accepts WebSockets, whose requests the path rules of a proxy do not see. */
+  readonly sockets: boolean;
   /** Tells browsers to run no scripts in a response, and not to guess its type. */
   readonly sandboxResponses: boolean;
   /** The address by which outside clients reach the gateway, without a slash at its end. */
@@ -397,6 +400,7 @@ export function parseGatewayEnv(env: Env): GatewayEnvResult {
     ...readCors(read),
     ...readPublicUrl(read),
     checkOrigins: read.flag(GATEWAY_ENV.checkOrigins),
+    sockets: read.flag(GATEWAY_ENV.sockets),
     sandboxResponses: read.flag(GATEWAY_ENV.sandboxResponses),
     ...readLogging(read, env),
   };

@@ -73,6 +73,8 @@ export class WatchBed {
   ca = "";
   /** Further classes of the routing table. */
   otherClasses: readonly ClassInit[] = [];
+  /** Further flags of the gateway. */
+  flags: readonly string[] = [];
   readonly #folder = scratch();
   #ports: readonly number[] = [];
 
@@ -135,12 +137,18 @@ export class WatchBed {
     await writeRoutes(join(this.#folder, "routes.json"), [route, ...this.otherClasses]);
   }
 
-  async startGateway(): Promise<void> {
-    this.gateway = await startGatewayProgram([
-      ...["--listen", `127.0.0.1:${this.#ports[1]}`, "--tls-listen", "127.0.0.1:0"],
-      ...["--server-cert-dir", this.#folder, "--routes", join(this.#folder, "routes.json")],
-      ...["--public-listen", "127.0.0.1:0", "--tls-dir", this.grid.tlsDir(GATEWAY)],
-    ]);
+  /** `main` names another build of the gateway. */
+  async startGateway(main?: string): Promise<void> {
+    this.gateway = await startGatewayProgram(
+      [
+        ...["--listen", `127.0.0.1:${this.#ports[1]}`, "--tls-listen", "127.0.0.1:0"],
+        ...["--server-cert-dir", this.#folder, "--routes", join(this.#folder, "routes.json")],
+        ...["--public-listen", "127.0.0.1:0", "--tls-dir", this.grid.tlsDir(GATEWAY)],
+        ...this.flags,
+      ],
+      {},
+      main,
+    );
   }
 
   /** Starts the runner, which reads its objects at this member. */
