@@ -17,7 +17,7 @@ export const PLATFORM: Contents = {
     "cli/tests/hook/main",
     "hack/gen/crd-main",
   ],
-  optionalPeers: /^(@eclipse-zenoh\/zenoh-ts|testcontainers)$/,
+  optionalPeers: /^(@eclipse-zenoh\/zenoh-ts|testcontainers|react)$/,
   frontPage: "hack/package/front-page.md",
   // The command `oaas` checks oaas.yaml against this CRD.
   copied: ["crds/opackages.oaas.io.yaml"],

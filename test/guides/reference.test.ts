@@ -29,6 +29,7 @@ const OPTIONS: ts.CompilerOptions = {
     "oaas-operator/runtime": [join(ROOT, "controllers/runtime/index.ts")],
     "oaas-operator/runtime/testing": [join(ROOT, "controllers/runtime/testing/index.ts")],
     "oaas/client": [join(ROOT, "workloads/sdk/client/index.ts")],
+    "oaas/react": [join(ROOT, "workloads/sdk/react/index.ts")],
     "oaas/zenoh": [join(ROOT, "workloads/sdk/zenoh/index.ts")],
     "oaas/testing": [join(ROOT, "cli/test-platform/index.ts")],
     "oaas/functions": [join(ROOT, "workloads/sdk/functions.ts")],
@@ -59,6 +60,7 @@ it("every example of the reference compiles, and a wrong one does not", () => {
   const wrong = 'import { connect } from "oaas/client";\nconnect({ url: 1 });';
   const examples = [
     ...PAGES,
+    "docs/reference/react.md",
     "docs/reference/testing.md",
     "docs/reference/runtime-testing.md",
   ].flatMap(examplesOf);

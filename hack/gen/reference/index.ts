@@ -34,6 +34,15 @@ const MODULES = [
       "[the guide](../guides/client.md). [REST](../rest.md) lists the codes of errors.",
   },
   {
+    path: `${FOLDER}/react.md`,
+    name: "oaas/react",
+    entry: "workloads/sdk/react/index.ts",
+    introduction:
+      "Components import this module, or the same code as `oaas-client/react`. It needs the " +
+      "package `react`. Begin with [`useWatch`](#function-usewatch), or with " +
+      "[the guide](../guides/client.md#react).",
+  },
+  {
     path: `${FOLDER}/zenoh.md`,
     name: "oaas/zenoh",
     entry: "workloads/sdk/zenoh/index.ts",

@@ -24,6 +24,13 @@ const PURE_PACKAGES = [
   "yaml",
 ];
 
+/** The modules that users import only if they have these packages, which are optional peers. */
+const PEER_PACKAGES: Readonly<Record<string, readonly string[]>> = {
+  "workloads/sdk/react/": ["react"],
+  "workloads/sdk/ai/": ["ai"],
+  "workloads/sdk/ai/client/": ["react", "@ai-sdk/react"],
+};
+
 /** Imports of packages that the file may not have. */
 export function checkPackages(
   files: readonly FileFacts[],
@@ -55,6 +62,8 @@ function refusalOf(path: string, fact: ImportFact, manifest: PackageManifest): s
   if (isExample && (["oaas", "oaas-operator"].includes(name) || name in manifest.devDependencies))
     return undefined;
   if (!(name in manifest.devDependencies)) return `package ${name} is not in package.json`;
+  const peers = Object.entries(PEER_PACKAGES).filter(([folder]) => path.startsWith(folder));
+  if (peers.some(([, names]) => names.includes(name))) return undefined;
   // The browser gets a bundle, so its packages are needed only for the build.
   if (fact.isTypeOnly || isBrowser || placeOf(path)?.layer === "6 tools") return undefined;
   return `package ${name} is a devDependency, but this file runs in production`;

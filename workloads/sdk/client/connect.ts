@@ -178,7 +178,8 @@ function lastingRequestOf(
   return { ...request, resultsPath: `${path}/results/${method}` };
 }
 
-function addressOf(object: object, user: string): Address {
+/** The address behind a proxy. Throws a TypeError that names `user` for any other value. */
+export function addressOf(object: object, user: string): Address {
   const address = objects.get(object);
   if (address !== undefined) return address;
   throw new TypeError(`${user} takes what connect(...).object(...) returns`);
