@@ -10,7 +10,7 @@ and the custom resource definitions. Needs Kubernetes 1.31 or newer and a defaul
 
 \`\`\`sh
 helm install oaas ${chart}-${version}.tgz --namespace oaas-system --create-namespace --wait \\
-  --values values-production.yaml
+  --values values-production.yaml --set gateway.sockets=true
 \`\`\`
 
 \`values-production.yaml\` is in the chart and in the release. It turns on every stricter setting.

@@ -14,6 +14,7 @@ import { frameMessage } from "#workloads/platform/grpc/index.ts";
 
 import { startMember, type ScriptedMember } from "./support/member.ts";
 import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
+import { RawSocket } from "./support/raw-socket.ts";
 import { explicitClass, writeRoutes } from "./support/routes.ts";
 
 /** Sends one request from a local address; resolves with whether the rate limit refused it. */
@@ -32,12 +33,12 @@ beforeAll(async () => {
   await writeRoutes(routes, [
     explicitClass("shop.Cart", member.address, {
       namespace: "shop",
-      protection: { read: "true", auditAll: true },
+      protection: { read: "true", call: "true", auditAll: true },
       rateLimit: { perSecond: 1, burst: 1 },
     }),
   ]);
   const trusted = ["--trusted-proxies", "127.0.9.0/24, fd00::/8"];
-  gateway = await startGatewayProgram(["--insecure", "--routes", routes, ...trusted]);
+  gateway = await startGatewayProgram(["--insecure", "--sockets", "--routes", routes, ...trusted]);
 }, 120_000);
 
 afterAll(async () => {
@@ -66,6 +67,13 @@ function overHttp2(fields: Readonly<Record<string, string>>, body?: Uint8Array):
   };
 }
 
+const overSocket: Send = async (localAddress, headers = {}) => {
+  const socket = await RawSocket.connect(gateway.url, { localAddress, headers });
+  const answer = await socket.ask(`${PATH}/watches/total`);
+  socket.ws.close();
+  return answer === "429 RATE_LIMITED";
+};
+
 function audited(message: string, address: string): Promise<unknown> {
   const isWanted = (line: string): boolean =>
     line.includes(`"${message}"`) && line.includes(`"address":"${address}"`);
@@ -84,6 +92,7 @@ describe.each<[string, number, Send]>([
   ["HTTP/2", 2, overHttp2({ ":path": PATH })],
   ["gRPC", 3, overHttp2(GRPC, GET)],
   ["the OpenAPI document", 4, overHttp1("/api/namespaces/shop/packages/shop/openapi.json")],
+  ["a WebSocket", 5, overSocket],
 ])("%s", (_name, net, send) => {
   /** Calls until the limit refuses. `attempt` gets a number that differs on each call. */
   async function exhaust(attempt: (count: number) => Promise<boolean>): Promise<void> {

@@ -12,6 +12,7 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { http2Request } from "./support/http2.ts";
 import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
+import { RawSocket } from "./support/raw-socket.ts";
 import { hashedClass, writeRoutes } from "./support/routes.ts";
 
 type Headers = Readonly<Record<string, string>>;
@@ -139,5 +140,16 @@ describe("oaas dev", () => {
     [{ host: "tunnel.example:443" }, "POST", "NO_CLASS"],
   ])("answers %j and %s with %s", async (headers, method, want) => {
     expect((await send(platform.port, headers, method)).body).toContain(want);
+  });
+
+  it.each([
+    ["rebound.example", "403 HOST_NOT_ALLOWED"],
+    ["tunnel.example", "404 NO_CLASS"],
+  ])("answers a channel on a socket to %s with %s", async (host, want) => {
+    const socket = await RawSocket.connect(`http://127.0.0.1:${platform.port}`, {
+      headers: { host },
+    });
+    expect(await socket.ask("/api/class/shop.Cart/objects/a/watches/list")).toBe(want);
+    socket.ws.close();
   });
 });

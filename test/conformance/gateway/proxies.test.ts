@@ -18,6 +18,7 @@ import { COLLECTION } from "../odgm/support/members.ts";
 import { http2Request } from "./support/http2.ts";
 import { makeFolder } from "./support/process.ts";
 import { PROXIES, startProxy, type Proxy } from "./support/proxies.ts";
+import { RawSocket } from "./support/raw-socket.ts";
 import { hashedClass } from "./support/routes.ts";
 import { serverCertificate, type ServerCertificate } from "./support/server-certificate.ts";
 import { keyOf, pathOf, WatchBed } from "./support/watch-bed.ts";
@@ -50,6 +51,7 @@ beforeAll(async () => {
     return { name, url: `${base}/${name}`, protocol: "Http", stateless: true, timeoutMs: 600_000 };
   });
   bed.otherClasses = [hashedClass(TOOL, ["", ""], { functions: routes })];
+  bed.flags = ["--sockets"];
   await bed.start("Basic");
   [folder, tls] = await Promise.all([makeFolder(), serverCertificate()]);
   const given = { folder: folder.path, tls, publicPort: Number(bed.gateway.fields["publicPort"]) };
@@ -137,7 +139,7 @@ describe.each(PROXIES)("behind %s", (name) => {
   });
 });
 
-it("watches and calls outlast a minute of silence behind both proxies", async () => {
+it("watches, sockets and calls outlast a minute of silence behind both proxies", async () => {
   const opened = PROXIES.flatMap((name) =>
     (["HTTP/1.1 over TLS", "HTTP/2 over TLS"] as const).map((protocol) =>
       openWatch(bed, { object: "room", protocol, proxy: { url: urlOf(name), ca: tls.cert } }),
@@ -145,6 +147,10 @@ it("watches and calls outlast a minute of silence behind both proxies", async ()
   );
   const watches = await Promise.all(opened);
   await Promise.all(watches.map((watch) => watch.shows(0)));
+  const sockets = await Promise.all(
+    PROXIES.map((name) => RawSocket.connect(urlOf(name), { ca: tls.cert })),
+  );
+  for (const socket of sockets) socket.open(`${pathOf("room")}/watches/total`, AUTHORIZED);
   const calls = PROXIES.flatMap((name) => [
     ...[http1, http2].map(
       async (send) => (await send(name, `${INVOKES}/wait`, { method: "POST" })).body,
@@ -160,5 +166,7 @@ it("watches and calls outlast a minute of silence behind both proxies", async ()
   expect(await results).toEqual(calls.map(() => ({ status: "fulfilled", value: "done" })));
   const count = await bed.add("room");
   await Promise.all(watches.map((watch) => watch.shows(count)));
+  await Promise.all(sockets.map((socket) => socket.shows(1, `"value":${count}`)));
+  for (const { ws } of sockets) ws.close();
   for (const watch of watches) watch.close();
 }, 240_000);

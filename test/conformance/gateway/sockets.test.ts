@@ -10,9 +10,12 @@ import { afterAll, afterEach, beforeAll, expect, it, jest } from "@jest/globals"
 import { build, stop as stopEsbuild } from "esbuild";
 
 import { CHROMIUM_SKIP_REASON } from "#test/support/chromium.ts";
+import { start as startProvider, type OidcProvider } from "#test/support/oidc-provider.ts";
 import { launchBrowser } from "#test/support/playwright.ts";
 import { PROGRAM_ENV } from "#test/support/program-env.ts";
+import { sourcesAt } from "#test/support/release-at.ts";
 import { describeOrSkip } from "#test/support/skip.ts";
+import { waitUntil } from "#test/support/wait.ts";
 import { connect, stream, watch, type ConnectOptions } from "#workloads/sdk/client/index.ts";
 
 import { COLLECTION } from "../odgm/support/members.ts";
@@ -34,6 +37,7 @@ const pages = createServer((_request, response) => {
   response.end(`<!doctype html><script type="module">${script}</script>`);
 });
 let pageUrl: string;
+let provider: OidcProvider;
 let reading = new AbortController();
 const opened: RawSocket[] = [];
 
@@ -43,6 +47,8 @@ beforeAll(async () => {
   await once(pages.listen(0, "127.0.0.1"), "listening");
   pageUrl = `http://127.0.0.1:${(pages.address() as AddressInfo).port}`;
   bed.flags = ["--sockets", "--cors-origins", pageUrl];
+  provider = await startProvider({ audience: "shop" });
+  bed.issuers = [{ name: "login", url: provider.url, audiences: ["shop"], namespaces: ["*"] }];
   await bed.start("Basic");
 });
 afterEach(async () => {
@@ -53,7 +59,7 @@ afterEach(async () => {
 });
 afterAll(async () => {
   pages.close().closeAllConnections();
-  await bed.close();
+  await Promise.all([bed.close(), provider.stop()]);
 });
 
 async function counts(wanted: { readonly sockets: number; readonly watches: number }) {
@@ -127,21 +133,23 @@ it.each(["publicPort", "tlsPort"])("%s applies the rules to each channel", async
   await until("the key", async () => (await socket.ask(mine, bearer("user2"))) === "200");
 });
 
-it("a refused token is renewed, and the other channels go on", async () => {
-  let user = "user0";
-  const room = rooms(() => keyOf(user));
+it("an expired token ends only its channel, which the client reopens with a new one", async () => {
+  const tokens = [keyOf("user0"), await provider.tokenFor("ben", { ttlSeconds: 5 })];
+  const room = rooms(() => tokens.shift() ?? provider.tokenFor("ben"));
   const lasting = follow(room("renewed"));
   await lasting(0);
-  user = "user9";
+  const ended = (reason: string) =>
+    bed.metric(`oaas_gateway_watches_ended_total{reason="${reason}"}`);
+  const [errors, left] = [await ended("error"), await ended("client")];
   const renewed = follow(room("renewed"));
   await renewed(0);
-  user = "user8";
-  const ended = () => bed.metric('oaas_gateway_watches_ended_total{reason="error"}');
-  const before = await ended();
-  await bed.publish(USERS.slice(0, -1));
-  await until("the refusal", async () => (await ended()) > before);
+  await waitUntil(async () => (await ended("error")) > errors, {
+    what: "expiry",
+    deadlineMs: 90_000,
+  });
   const total = await bed.add("renewed");
   await Promise.all([lasting(total), renewed(total)]);
+  expect([await ended("error"), await ended("client")]).toEqual([errors + 1, left]);
 });
 
 it("checks origins without --check-origins, and reaches only streaming routes", async () => {
@@ -177,6 +185,22 @@ it("a program exits once its last watch has ended", async () => {
   const args = ["--input-type=module", "-e", program];
   const { stdout } = await promisify(execFile)(process.execPath, args, { env: PROGRAM_ENV });
   expect(stdout.match(/Timeout/g)).toHaveLength(1);
+});
+
+it("falls back on a gateway of 7ae96462, and returns to a socket after its upgrade", async () => {
+  const { flags } = bed;
+  const former = join(await sourcesAt("7ae96462"), "workloads", "gateway", "main.ts");
+  await bed.gateway.stop();
+  bed.flags = [];
+  await bed.startGateway(former);
+  const room = rooms()("former");
+  const shows = follow(room);
+  await shows(await stream(room).add().result());
+  await bed.gateway.stop();
+  bed.flags = flags;
+  await bed.startGateway();
+  await shows(await bed.add("former"));
+  await counts({ sockets: 1, watches: 1 });
 });
 
 describeOrSkip("in Chromium", CHROMIUM_SKIP_REASON, () => {

@@ -40,6 +40,7 @@ async function gateway(...answers: readonly (readonly [status: number, text: str
     if (status === LOST) response.destroy();
     else response.writeHead(status, { "retry-after": "7", location: "/api/result" }).end(text);
   }).listen(0, "127.0.0.1");
+  server.on("upgrade", (_request, socket) => socket.destroy());
   await once(server, "listening");
   close = () => void server.close();
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -21,7 +21,7 @@ export class SocketChannel {
   #reject!: (reason: unknown) => void;
   /** Set by a head without a body; reset when the stream is closed. */
   #stream: ReadableStreamDefaultController<Uint8Array> | undefined;
-  /** What has arrived since the last read. The next read gets it all, so a watch can skip results. */
+  /** The bytes since the last read. The next read gets them all, so a watch can skip results. */
   readonly #backlog: Uint8Array[] = [];
   /** Set by a read that finds no backlog; reset by the next bytes. */
   #isAwaited = false;

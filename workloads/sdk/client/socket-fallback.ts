@@ -115,9 +115,11 @@ export class SocketOrFallback {
   #warn(): void {
     if (!this.#options.isPage || this.#hasWarned) return;
     this.#hasWarned = true;
+    // oxlint-disable-next-line no-console -- a page has no other place for a warning
     console.warn(
       `${this.#options.url} accepts no WebSocket, so each watch takes a connection, and over ` +
-        "HTTP/1.1 all tabs share six. Start the gateway with --sockets, and let proxies pass Upgrade.",
+        "HTTP/1.1 all tabs share six. " +
+        "Start the gateway with --sockets, and let proxies pass Upgrade.",
     );
   }
 }

@@ -7,6 +7,8 @@ import { ClsRoutingTableSchema, Partitioning } from "#api/gen/oprc-route_pb.ts";
 
 /** One class in a routing table. */
 export type ClassInit = NonNullable<MessageInitShape<typeof ClsRoutingTableSchema>["clss"]>[number];
+/** The issuers of a routing table. */
+export type Issuers = { name: string; url: string; audiences: string[]; namespaces: string[] }[];
 
 /** Returns a hashed class whose slots are split evenly between two members. */
 export function hashedClass(
@@ -46,7 +48,11 @@ export function explicitClass(
 }
 
 /** Writes the routing table with these classes. */
-export async function writeRoutes(path: string, clss: readonly ClassInit[]): Promise<void> {
-  const table = create(ClsRoutingTableSchema, { clss: [...clss] });
+export async function writeRoutes(
+  path: string,
+  clss: readonly ClassInit[],
+  issuers: Issuers = [],
+): Promise<void> {
+  const table = create(ClsRoutingTableSchema, { clss: [...clss], issuers });
   await writeFile(path, toJsonString(ClsRoutingTableSchema, table));
 }

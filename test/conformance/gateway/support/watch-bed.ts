@@ -16,7 +16,7 @@ import { checkSource } from "#workloads/runner/check.ts";
 import { COLLECTION, GATEWAY, Grid, MEMBER, options } from "../../odgm/support/members.ts";
 import { clearAll, scratch } from "../../odgm/support/odgm-process.ts";
 import { startGatewayProgram, startProgram, type GatewayProgram, type Program } from "./process.ts";
-import { hashedClass, writeRoutes, type ClassInit } from "./routes.ts";
+import { hashedClass, writeRoutes, type ClassInit, type Issuers } from "./routes.ts";
 import { serverCertificate } from "./server-certificate.ts";
 
 const SOURCE = `import { method, OaaSError, OaaSObject } from "oaas";
@@ -73,6 +73,7 @@ export class WatchBed {
   ca = "";
   /** Further classes of the routing table. */
   otherClasses: readonly ClassInit[] = [];
+  issuers: Issuers = [];
   /** Further flags of the gateway. */
   flags: readonly string[] = [];
   readonly #folder = scratch();
@@ -134,7 +135,11 @@ export class WatchBed {
       origins: [ORIGIN],
       protection: { call: 'caller.id != ""', write: 'caller.id != ""', apiKeys },
     });
-    await writeRoutes(join(this.#folder, "routes.json"), [route, ...this.otherClasses]);
+    await writeRoutes(
+      join(this.#folder, "routes.json"),
+      [route, ...this.otherClasses],
+      this.issuers,
+    );
   }
 
   /** `main` names another build of the gateway. */
