@@ -297,6 +297,51 @@ spec:
                                   message: set exactly one of configMapRef, secretRef
                             maxItems: 16
                             x-kubernetes-list-type: atomic
+                          image:
+                            description: Alternative to `source` for a class with native packages or a large bundle. `oaas
+                              deploy --image` writes it.
+                            type: object
+                            properties:
+                              methodTimeoutMs:
+                                description: "Longest timeout that a method of the class sets. A terminating pod gets this much time
+                                  to finish its calls. Default: the timeout of the function."
+                                type: integer
+                                format: int32
+                                minimum: 1
+                                maximum: 900000
+                              reference:
+                                description: Image reference; a digest is best.
+                                type: string
+                                pattern: ^\S+$
+                                maxLength: 512
+                              sha256:
+                                description: SHA-256 of the class's bundle. The previous version serves if the image does not hold
+                                  it.
+                                type: string
+                                pattern: ^[0-9a-f]{64}$
+                                maxLength: 64
+                            required:
+                              - reference
+                              - sha256
+                          imagePullSecrets:
+                            description: Secrets with registry credentials for `image`.
+                            type: array
+                            items:
+                              description: Reference to an object by name; the field determines its kind.
+                              type: object
+                              properties:
+                                name:
+                                  description: Name of the object.
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  minLength: 1
+                                  maxLength: 253
+                              required:
+                                - name
+                            maxItems: 8
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - name
                           resources:
                             description: CPU, memory and other resources of the container.
                             type: object
@@ -465,8 +510,9 @@ spec:
                             x-kubernetes-list-map-keys:
                               - name
                         x-kubernetes-validations:
-                          - rule: "[has(self.source), has(self.configMapKeyRef), has(self.bundle)].exists_one(x, x)"
-                            message: set exactly one of source, configMapKeyRef, bundle
+                          - rule: "[has(self.source), has(self.configMapKeyRef), has(self.bundle),
+                              has(self.image)].exists_one(x, x)"
+                            message: set exactly one of source, configMapKeyRef, bundle, image
                       consistency:
                         description: Guarantee for readers. Default None.
                         type: string
@@ -1965,6 +2011,51 @@ spec:
                                       message: set exactly one of configMapRef, secretRef
                                 maxItems: 16
                                 x-kubernetes-list-type: atomic
+                              image:
+                                description: Alternative to `source` for a class with native packages or a large bundle. `oaas
+                                  deploy --image` writes it.
+                                type: object
+                                properties:
+                                  methodTimeoutMs:
+                                    description: "Longest timeout that a method of the class sets. A terminating pod gets this much time
+                                      to finish its calls. Default: the timeout of the function."
+                                    type: integer
+                                    format: int32
+                                    minimum: 1
+                                    maximum: 900000
+                                  reference:
+                                    description: Image reference; a digest is best.
+                                    type: string
+                                    pattern: ^\S+$
+                                    maxLength: 512
+                                  sha256:
+                                    description: SHA-256 of the class's bundle. The previous version serves if the image does not hold
+                                      it.
+                                    type: string
+                                    pattern: ^[0-9a-f]{64}$
+                                    maxLength: 64
+                                required:
+                                  - reference
+                                  - sha256
+                              imagePullSecrets:
+                                description: Secrets with registry credentials for `image`.
+                                type: array
+                                items:
+                                  description: Reference to an object by name; the field determines its kind.
+                                  type: object
+                                  properties:
+                                    name:
+                                      description: Name of the object.
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                maxItems: 8
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - name
                               resources:
                                 description: CPU, memory and other resources of the container.
                                 type: object
@@ -2133,8 +2224,9 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - name
                             x-kubernetes-validations:
-                              - rule: "[has(self.source), has(self.configMapKeyRef), has(self.bundle)].exists_one(x, x)"
-                                message: set exactly one of source, configMapKeyRef, bundle
+                              - rule: "[has(self.source), has(self.configMapKeyRef), has(self.bundle),
+                                  has(self.image)].exists_one(x, x)"
+                                message: set exactly one of source, configMapKeyRef, bundle, image
                           deployment:
                             description: A Deployment of its own.
                             type: object

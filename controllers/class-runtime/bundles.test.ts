@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 
 import { ANNOTATIONS, LABELS } from "#api/meta/index.ts";
 import { CLASS_RUNTIME, ENVIRONMENT, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
+import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import { BUNDLE_PART_BYTES } from "#api/workload/oaas/classes/bundle.ts";
 import { keyOf, KINDS, Manager, type KubeObject } from "#controllers/runtime/index.ts";
 import {
@@ -84,6 +85,35 @@ const copies = () =>
   server.readAll(KINDS.ConfigMap).filter(({ metadata }) => metadata.labels?.[LABELS.bundleCopyFor]);
 const withContent = (part: KubeObject | undefined, bytes: Buffer) =>
   ({ ...part, binaryData: { part: bytes.toString("base64") } }) as KubeObject;
+
+describe("an image", () => {
+  const image = { reference: "shop:1", sha256: V1.bundle.sha256, methodTimeoutMs: 600_000 };
+  const resources = { limits: { memory: "1Gi" } };
+  const withImage = (): KubeObject => {
+    const runtime = bundledRuntime(V1.bundle) as ClassRuntime;
+    const code = { image, resources, imagePullSecrets: [{ name: "shop" }] };
+    const functions = runtime.spec.functions?.map((fn) => ({ ...fn, provision: { code } }));
+    return { ...runtime, spec: { ...runtime.spec, functions } } as KubeObject;
+  };
+
+  it("checks and serves the class with a copy of the operator's runner", async () => {
+    await apply(withImage());
+    const command = ["node", "/oaas-runner/main.mjs"];
+    const volumeMounts = expect.arrayContaining([
+      { name: "oaas-runner", mountPath: "/oaas-runner" },
+    ]);
+    const args = ["check", "/app", "/compiled", "--bundle", image.sha256, "--image"];
+    expect(template()?.spec).toMatchObject({
+      initContainers: [
+        { image: "runner:1", args: ["install", "/oaas-runner"], resources, volumeMounts },
+        { name: "check", image: "shop:1", command, args, resources, volumeMounts },
+      ],
+      containers: [{ image: "shop:1", command, args: ["serve", "/compiled"], volumeMounts }],
+      imagePullSecrets: [{ name: "shop" }],
+      terminationGracePeriodSeconds: 615,
+    });
+  });
+});
 
 describe("a bundle", () => {
   it("is mounted from immutable copies, part by part", async () => {

@@ -39,7 +39,7 @@ import type {
 import { drainTimeoutOf, methodRouteOf, routeTimeouts } from "./plan/methods.ts";
 import { runnersFormatOf } from "./plan/reports.ts";
 import { sourceOf } from "./plan/source.ts";
-import { codeParts, runnerEnv } from "./render/code.ts";
+import { codeParts, runnerEnv, type PodSource } from "./render/code.ts";
 import { functionPort } from "./render/container.ts";
 import { keptTemplate, partsWithPort, renderKnative, revisionTemplate } from "./render/knative.ts";
 import { renderGoalsRecord, type RecordChild } from "./render/goals-record.ts";
@@ -206,21 +206,21 @@ function renderFunction(
   const rollout = rolloutOf(fn, live);
   const account = functionChildName(runtime, "ServiceAccount", fn.spec.name);
   const source = sourceOf(code, observed.sources);
-  const bundle = code?.bundle;
+  const methodMs = (code?.bundle ?? code?.image)?.methodTimeoutMs;
   const shardType = effectiveClassRuntime(runtime.spec).collection?.shardType;
   const common = commonParts(observed, plan, fn, parts, defaults);
   const objects = TEMPLATES[plan.template]({
     ...common,
     selector: functionSelector(runtime, fn.spec.name),
     parts: partsOfVersion(parts, rollout, account),
-    source: bundle === undefined ? source : { bundle, copies: bundleCopyNames(runtime, bundle) },
+    source: source ?? builtSourceOf(runtime, fn, defaults),
     env: {
       ...(code === undefined
         ? {}
         : runnerEnv(namespaceOf(runtime), defaults.systemNamespace, shardType)),
       ...common.env,
     },
-    timeoutMs: drainTimeoutOf(callTimeoutOf(bundle?.methodTimeoutMs, fn.timeoutMs), source),
+    timeoutMs: drainTimeoutOf(callTimeoutOf(methodMs, fn.timeoutMs), source),
     scale: fn.scale,
     liveReplicas: live?.spec?.replicas,
     hasAutoscaler: observed.autoscaled.has(deploymentName),
@@ -231,6 +231,16 @@ function renderFunction(
     onlyCollection: runtime.spec.resolvedClass?.allow && dataPodsName(runtime),
   });
   return objects.map((object) => withVersion(object, rollout));
+}
+
+function builtSourceOf(
+  runtime: ClassRuntime,
+  { spec }: FunctionPlan,
+  { runnerImage }: ClassRuntimeDefaults,
+): PodSource | undefined {
+  const { bundle, image } = spec.provision?.code ?? {};
+  if (image !== undefined && runnerImage !== undefined) return { image, runnerImage };
+  return bundle && { bundle, copies: bundleCopyNames(runtime, bundle) };
 }
 
 /**

@@ -17,8 +17,9 @@ import type { Scale } from "./scale.ts";
  *
  * @x-kubernetes-validations [
  *   {
- *     rule: "[has(self.source), has(self.configMapKeyRef), has(self.bundle)].exists_one(x, x)",
- *     message: "set exactly one of source, configMapKeyRef, bundle",
+ *     rule: "[has(self.source), has(self.configMapKeyRef), has(self.bundle), \
+ *       has(self.image)].exists_one(x, x)",
+ *     message: "set exactly one of source, configMapKeyRef, bundle, image",
  *   },
  * ]
  */
@@ -40,6 +41,19 @@ export interface ClassCode {
    * it, together with its ConfigMaps.
    */
   readonly bundle?: CodeBundle;
+  /**
+   * Alternative to `source` for a class with native packages or a large bundle. `oaas deploy
+   * --image` writes it.
+   */
+  readonly image?: CodeImage;
+  /**
+   * Secrets with registry credentials for `image`.
+   *
+   * @maxItems 8
+   * @x-kubernetes-list-type map
+   * @x-kubernetes-list-map-keys ["name"]
+   */
+  readonly imagePullSecrets?: readonly LocalObjectReference[];
   /** Number of pods that run the code. */
   readonly scale?: Scale;
   /**
@@ -86,6 +100,32 @@ export interface CodeBundle {
    * @x-kubernetes-list-type atomic
    */
   readonly parts: readonly DnsName[];
+  /**
+   * Longest timeout that a method of the class sets. A terminating pod gets this much time to
+   * finish its calls. Default: the timeout of the function.
+   *
+   * @minimum 1
+   * @maximum 900000
+   */
+  readonly methodTimeoutMs?: Int32;
+}
+
+/** A bundle in an image that was built from the output of `oaas build`. */
+export interface CodeImage {
+  /**
+   * Image reference; a digest is best.
+   *
+   * @pattern ^\S+$
+   * @maxLength 512
+   */
+  readonly reference: string;
+  /**
+   * SHA-256 of the class's bundle. The previous version serves if the image does not hold it.
+   *
+   * @pattern ^[0-9a-f]{64}$
+   * @maxLength 64
+   */
+  readonly sha256: string;
   /**
    * Longest timeout that a method of the class sets. A terminating pod gets this much time to
    * finish its calls. Default: the timeout of the function.

@@ -19,7 +19,7 @@ export function withTables(
   if (isRestricted !== true) return resolvedClass;
   const hasTables = functions.some(
     ({ provision }) =>
-      provision?.code?.bundle !== undefined ||
+      (provision?.code?.bundle ?? provision?.code?.image) !== undefined ||
       importsTable(sourceOf(provision?.code, sources) ?? ""),
   );
   return hasTables ? { ...resolvedClass, hasTables } : resolvedClass;

@@ -32,7 +32,7 @@ import {
   writesToClaims,
   FUNCTION_CONTAINER,
 } from "./container.ts";
-import { withSource, type MountedBundle } from "./code.ts";
+import { withSource, type PodSource } from "./code.ts";
 import type { FunctionChildKind } from "./names.ts";
 
 /** Everything that a template may use to render one function. */
@@ -46,7 +46,7 @@ export interface FunctionWorkload {
   /** The settings that all pods of the class share. */
   readonly pods?: PodSettings | undefined;
   /** Source or bundle of a class that the pods compile before they serve it. */
-  readonly source?: string | MountedBundle | undefined;
+  readonly source?: PodSource | undefined;
   readonly env: Readonly<Record<string, string>>;
   /** The maximum duration of one call. */
   readonly timeoutMs: number;

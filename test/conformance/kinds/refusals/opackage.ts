@@ -182,7 +182,17 @@ export const opackageRefusals: readonly Refusal[] = [
     name: "code without a source",
     spec: { classes: [{ name: "A", code: {} }] },
     field: "spec.classes[0].code",
-    says: "set exactly one of source, configMapKeyRef, bundle",
+    says: "set exactly one of source, configMapKeyRef, bundle, image",
+  },
+  {
+    name: "code with a source and an image",
+    spec: {
+      classes: [
+        { name: "A", code: { source: "a", image: { reference: "a:1", sha256: "0".repeat(64) } } },
+      ],
+    },
+    field: "spec.classes[0].code",
+    says: "set exactly one of source, configMapKeyRef, bundle, image",
   },
   {
     name: "a Macro without a macro",
