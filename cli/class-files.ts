@@ -39,7 +39,7 @@ export async function findClasses(root: string): Promise<FoundClasses> {
   const outside = await Promise.all(others.map((path) => list(root, path)));
   const inSource = below.flatMap(({ files }) => files);
   const elsewhere = outside.flatMap(({ files }) => files);
-  const { isImported, lineageOf } = importGraphOf([...top.files, ...inSource, ...elsewhere]);
+  const { isImported, lineageOf } = importGraphOf(root, [...top.files, ...inSource, ...elsewhere]);
   const isClass = (file: ClassFile): boolean => lineageOf(file).some(hasMethods);
   const isServed = (file: ClassFile): boolean =>
     DEFAULT_EXPORT.test(file.source) && !(isImported(file) && ABSTRACT_EXPORT.test(file.source));

@@ -1,14 +1,15 @@
 // Which files of a project import which, read from their text so that it also works for files that
 // do not compile. It separates the classes of a project from the files that they import.
-import { posix } from "node:path";
+import { dirname, join, posix, relative, sep } from "node:path";
 
 import { candidatesOf } from "./bundle/endings.ts";
+import { aliasTargets, readTsconfig } from "./bundle/tsconfig.ts";
 import type { ClassFile } from "./project.ts";
 
-const RELATIVE_IMPORT = /^\s*(?:import|export)\b([\w\s{},*$]*)\bfrom\s*["'](\.[^"']*)["']/gm;
+const IMPORT = /^\s*(?:import|export)\b([\w\s{},*$]*)\bfrom\s*["']([^"']+)["']/gm;
 const PARENT = /\bclass\s+[\w$]+(?:<[^{]*>)?\s+extends\s+([\w$]+)/g;
 
-/** The relative imports among some files. */
+/** The imports among some files, by relative paths and by the aliases of tsconfig.json. */
 export interface ImportGraph {
   /** Whether another of the files imports this one. */
   readonly isImported: (file: ClassFile) => boolean;
@@ -21,14 +22,25 @@ interface Import {
   readonly target: ClassFile;
 }
 
-/** Reads the imports of these files. */
-export function importGraphOf(files: readonly ClassFile[]): ImportGraph {
+/** Reads the imports of these files of the project in `root`. */
+export function importGraphOf(root: string, files: readonly ClassFile[]): ImportGraph {
+  const folders = new Set(files.map(({ file }) => dirname(file)));
+  const tsconfigs = new Map([...folders].map((one) => [one, readTsconfig(join(root, one))]));
+  const targetsOf = (file: string, specifier: string): readonly string[] =>
+    specifier.startsWith(".")
+      ? [posix.join(posix.dirname(file), specifier)]
+      : aliasTargets(tsconfigs.get(dirname(file)), specifier).map((target) =>
+          relative(root, target).replaceAll(sep, "/"),
+        );
   const byPath = new Map(files.map((file) => [file.file, file]));
   const importsOf = ({ file, source }: ClassFile): readonly Import[] =>
-    [...source.matchAll(RELATIVE_IMPORT)].flatMap(([, clause = "", specifier = ""]) => {
-      const paths = candidatesOf(posix.join(posix.dirname(file), specifier));
+    [...source.matchAll(IMPORT)].flatMap(([, clause = "", specifier = ""]) => {
+      const paths = targetsOf(file, specifier).flatMap(candidatesOf);
       const [target] = paths.flatMap((path) => byPath.get(path) ?? []);
-      return target === undefined ? [] : [{ names: clause.split(/[^\w$]+/), target }];
+      // With `baseUrl`, a file may have the name of a package that it imports.
+      return target === undefined || target.file === file
+        ? []
+        : [{ names: clause.split(/[^\w$]+/), target }];
     });
   const imported = new Set(files.flatMap(importsOf).map(({ target }) => target));
   const parentsOf = (file: ClassFile): readonly ClassFile[] => {

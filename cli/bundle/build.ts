@@ -1,18 +1,25 @@
 // Builds a class file. One that imports only "oaas" and Node's modules stays source text, which the
-// pod compiles. Any other becomes a bundle: one ES module with its files and npm packages.
+// pod compiles. Any other becomes a bundle: one ES module with its files and npm packages. A bundle
+// that is too large for ConfigMaps, or that needs native packages, goes into an image.
+import { createHash } from "node:crypto";
 import { realpath } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, join, relative, sep } from "node:path";
 
 import { build, type BuildOptions, type Message, type Metafile } from "esbuild";
 
 import { BUNDLE_BYTES_MAX, bundleSizeProblem } from "#api/workload/oaas/classes/bundle.ts";
 import { compileClass, problemOf } from "#workloads/runner/compile.ts";
+import { isIsolated } from "#workloads/runner/isolation.ts";
+import { withAttachments } from "#workloads/runner/module-folder.ts";
 import { withSourceName } from "#workloads/runner/source-name.ts";
 
 import type { ClassFile } from "../project.ts";
-import { IMAGE_ADVICE, importsPlugin, SDK_MODULE } from "./imports.ts";
+import { adviceOn } from "./advice.ts";
+import { assetsOf, BuildError, unlistedFileWarnings, wasmFilesOf } from "./files.ts";
+import type { CarriedFiles } from "./files.ts";
+import { importsPlugin, SDK_MODULE, type Imports } from "./imports.ts";
 import type { Inputs } from "./inputs.ts";
-import { packageNameIn } from "./packages.ts";
+import { packageNameIn, type Package } from "./packages.ts";
 import { compress } from "./parts.ts";
 import { portableModule, portableNames } from "./portable.ts";
 
@@ -46,10 +53,32 @@ const OPTIONS = {
   define: { __dirname: "import.meta.dirname", __filename: "import.meta.filename" },
 } as const satisfies BuildOptions;
 
-/** The built module and the form in which the class is sent, or the problem with the build. */
-export type BuiltClass =
-  | { readonly kind: "source" | "bundle"; readonly module: string }
-  | { readonly kind: "refused"; readonly problem: string };
+/** A built class as a process on this machine loads it. */
+export interface ClassModule {
+  readonly module: string;
+  /** The native packages that stay outside of the module, by name. */
+  readonly packages: ReadonlyMap<string, Package>;
+}
+
+/** A class that was built, and the form in which it is sent. */
+export interface ClassBuild extends ClassModule {
+  readonly kind: "source" | "bundle";
+  /** Why the bundle needs an image; undefined if ConfigMaps can hold it. */
+  readonly imageReason?: string | undefined;
+  /** About files that the class seems to read, but would not find in a pod. */
+  readonly warnings: readonly string[];
+}
+
+/** The built class, or the problem with the build. */
+export type BuiltClass = ClassBuild | { readonly kind: "refused"; readonly problem: string };
+
+/** The output of esbuild, and what its plugin has found. */
+interface Linked {
+  readonly code: string;
+  readonly sourceMap: string;
+  readonly metafile: Metafile;
+  readonly imports: Imports;
+}
 
 /**
  * Builds a class of the project in `folder`. The same files give the same module on every machine.
@@ -62,44 +91,101 @@ export async function buildClass(
 ): Promise<BuiltClass> {
   const root = await realpath(folder);
   const entry = await realpath(join(root, file)).catch(() => join(root, file));
-  const plugins = [importsPlugin(entry, source, inputs)];
-  const built = await build({
-    ...OPTIONS,
-    absWorkingDir: root,
-    entryPoints: [entry],
-    plugins,
-  }).catch((cause: { readonly errors?: readonly Message[] }) => {
-    if (cause.errors === undefined) throw cause;
-    return refusal(cause.errors.map((error) => problemOf(error) + adviceOn(error)));
-  });
-  if ("kind" in built) return built;
-  const { metafile, outputFiles } = built;
-  if (isSelfContained(metafile) && withSourceName(source, file).length <= SOURCE_CHARACTERS_MAX) {
-    const compiled = await compileClass(source, file);
-    if (compiled.kind === "invalid") return refusal(compiled.problems);
-    return { kind: "source", module: compiled.code };
+  try {
+    return await assemble(await link({ root, entry, source, inputs, withAddon: new Set() }), file);
+  } catch (cause: unknown) {
+    if (!(cause instanceof BuildError)) throw cause;
+    return { kind: "refused", problem: cause.message };
   }
-  const textOf = (ending: string): string =>
-    outputFiles.find(({ path }) => path.endsWith(ending))?.text ?? "";
+}
+
+/** Runs esbuild, and again for as long as that reveals further native packages. */
+async function link(given: Omit<Imports, "external" | "loaded" | "texts">): Promise<Linked> {
+  const { root, entry, withAddon } = given;
+  const imports: Imports = { ...given, external: new Map(), loaded: new Set(), texts: new Map() };
+  const known = withAddon.size;
+  try {
+    const { metafile, outputFiles } = await build({
+      ...OPTIONS,
+      absWorkingDir: root,
+      entryPoints: [entry],
+      plugins: [importsPlugin(imports)],
+    });
+    const textOf = (ending: string): string =>
+      outputFiles.find(({ path }) => path.endsWith(ending))?.text ?? "";
+    return { code: textOf(".mjs"), sourceMap: textOf(".mjs.map"), metafile, imports };
+  } catch (cause: unknown) {
+    const { errors } = cause as { readonly errors?: readonly Message[] };
+    if (errors === undefined) throw cause;
+    if (withAddon.size > known) return await link(given);
+    throw errorOf(errors.map((error) => problemOf(error) + adviceOn(error, root)));
+  }
+}
+
+async function assemble(linked: Linked, file: string): Promise<ClassBuild> {
+  const { code, sourceMap, metafile } = linked;
+  const { root, source, inputs, external: packages, loaded, texts } = linked.imports;
+  const { files, hasAssets } = await carriedFilesOf(linked);
+  const isCarried = (path: string): boolean =>
+    loaded.has(path) || files.has(relative(root, path).replaceAll(sep, "/"));
+  const warnings = await unlistedFileWarnings(root, texts, isCarried);
+  const isShort = withSourceName(source, file).length <= SOURCE_CHARACTERS_MAX;
+  if (isSelfContained(metafile) && isShort && files.size === 0) {
+    const compiled = await compileClass(source, file);
+    if (compiled.kind === "invalid") throw errorOf(compiled.problems);
+    return { kind: "source", module: compiled.code, packages, warnings };
+  }
   const names = await portableNames(root, Object.keys(metafile.inputs), inputs);
-  const module = portableModule(textOf(".mjs"), textOf(".mjs.map"), names);
-  const tooLarge = sizeProblem(module);
-  if (tooLarge === undefined) return { kind: "bundle", module };
-  const advice = `import less, use a smaller package, or ${IMAGE_ADVICE}`;
-  return refusal([`${file}: ${tooLarge}. Largest: ${largestOf(metafile, names)}; ${advice}`]);
+  const start = hasAssets ? assetsPrelude(files) : "";
+  const module = withAttachments(start + portableModule(code, sourceMap, names), {
+    files: sortedRecord(files, (bytes) => bytes.toString("base64")),
+    packages: sortedRecord(packages, ({ manifest }) => manifest.version ?? ""),
+  });
+  const [native] = [...packages.keys()].sort();
+  const tooLarge = native === undefined ? sizeProblem(module) : undefined;
+  const imageReason =
+    native === undefined
+      ? tooLarge && `${tooLarge}. Largest: ${largestOf(metafile, names, files)}`
+      : `package "${native}" has native code`;
+  return { kind: "bundle", module, packages, imageReason, warnings };
 }
 
-function refusal(problems: readonly string[]): Extract<BuiltClass, { kind: "refused" }> {
-  return { kind: "refused", problem: problems.slice(0, PROBLEMS_SHOWN).join("\n") };
+async function carriedFilesOf({
+  code,
+  imports: { root, inputs, loaded },
+}: Linked): Promise<{ readonly files: CarriedFiles; readonly hasAssets: boolean }> {
+  const listed = await assetsOf(root, inputs);
+  // Such code cannot read a file, and must stay isolated.
+  if (isIsolated(code)) return { files: new Map(), hasAssets: false };
+  const isRead = (path: string): boolean => !loaded.has(path) && code.includes(basename(path));
+  const wasm = await wasmFilesOf(root, [...loaded].sort(), isRead, inputs);
+  for (const [name, bytes] of wasm) {
+    if (listed.get(name)?.equals(bytes) !== false) continue;
+    throw new BuildError(`package.json: oaas.assets: a module has another ${name}: rename yours`);
+  }
+  return { files: new Map([...wasm, ...listed]), hasAssets: listed.size > 0 };
 }
 
-function adviceOn({ text, notes }: Message): string {
-  const specifier = /^Could not resolve "([^./].*)"$/.exec(text)?.[1];
-  if (specifier === undefined) return "";
-  // A note other than the "mark as external" hint explains a package's `exports` or `imports`.
-  const reason = notes.find((note) => !note.text.includes("as external"))?.text;
-  if (reason !== undefined) return `: ${reason.replace(/:$/, "")}`;
-  return `: check the path, or run "npm install ${packageNameIn(specifier)}"`;
+/**
+ * Makes the module's folder the working directory. The digest gives changed assets a new revision.
+ * The text has no line break, which would shift the source map.
+ */
+function assetsPrelude(files: CarriedFiles): string {
+  const hash = createHash("sha256");
+  for (const [path, bytes] of files) hash.update(`${path} ${bytes.length} `).update(bytes);
+  return `process.chdir(import.meta.dirname); /* ${hash.digest("hex")} */ `;
+}
+
+function sortedRecord<T>(
+  map: ReadonlyMap<string, T>,
+  textOf: (value: T) => string,
+): Readonly<Record<string, string>> {
+  const sorted = [...map].toSorted(([one], [other]) => (one < other ? -1 : 1));
+  return Object.fromEntries(sorted.map(([key, value]) => [key, textOf(value)]));
+}
+
+function errorOf(problems: readonly string[]): BuildError {
+  return new BuildError(problems.slice(0, PROBLEMS_SHOWN).join("\n"));
 }
 
 function isSelfContained({ inputs, outputs }: Metafile): boolean {
@@ -119,9 +205,13 @@ function sizeProblem(module: string): string | undefined {
   return bytes <= BUNDLE_BYTES_MAX ? undefined : bundleSizeProblem(bytes, compress(module).length);
 }
 
-/** The packages and own files that add the most code. */
-function largestOf({ outputs }: Metafile, names: ReadonlyMap<string, string>): string {
-  const sizes = new Map<string, number>();
+/** The packages and own files that add the most bytes. */
+function largestOf(
+  { outputs }: Metafile,
+  names: ReadonlyMap<string, string>,
+  carried: CarriedFiles,
+): string {
+  const sizes = new Map([...carried].map(([path, bytes]) => [path, bytes.length]));
   const files = Object.values(outputs).flatMap((output) => Object.entries(output.inputs));
   for (const [path, { bytesInOutput }] of files) {
     const name = names.get(path) ?? path;

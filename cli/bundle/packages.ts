@@ -13,6 +13,8 @@ const PLATFORM_PACKAGE = /(linux|linuxmusl|darwin|win32)-(x64|arm64)/;
 /** The fields of a package.json that are read here. */
 interface Manifest {
   readonly name?: string;
+  readonly version?: string;
+  readonly oaas?: { readonly assets?: unknown };
   readonly gypfile?: boolean;
   readonly dependencies?: Readonly<Record<string, string>>;
   readonly optionalDependencies?: Readonly<Record<string, string>>;
@@ -70,7 +72,8 @@ export function worksWithout({ manifest }: Package, name: string): boolean {
   );
 }
 
-async function readPackage(folder: string, inputs: Inputs): Promise<Package | undefined> {
+/** The package in this folder; undefined if it has no package.json. */
+export async function readPackage(folder: string, inputs: Inputs): Promise<Package | undefined> {
   const text = await inputs.read(join(folder, "package.json"));
   if (text === undefined) return undefined;
   try {
@@ -82,7 +85,7 @@ async function readPackage(folder: string, inputs: Inputs): Promise<Package | un
 }
 
 /** The folder and all above it, nearest first. */
-function parentsOf(folder: string): readonly string[] {
+export function parentsOf(folder: string): readonly string[] {
   const parent = dirname(folder);
   return parent === folder ? [folder] : [folder, ...parentsOf(parent)];
 }

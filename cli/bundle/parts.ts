@@ -23,18 +23,26 @@ export function compress(module: string): Buffer {
   return compressed;
 }
 
+/** What a cluster is told about the module of a class with these methods, wherever it is stored. */
+export function identityOf(
+  module: string,
+  methods: readonly CodeMethod[],
+): Pick<CodeBundle, "sha256" | "methodTimeoutMs"> {
+  const sha256 = createHash("sha256").update(module).digest("hex");
+  const methodTimeoutMs = Math.max(0, ...methods.map(({ timeoutMs = 0 }) => timeoutMs));
+  return methodTimeoutMs === 0 ? { sha256 } : { sha256, methodTimeoutMs };
+}
+
 /** Compresses the module of a class with these methods, and splits it into parts. */
 export function packBundle(
   owner: BundleOwner,
   module: string,
   methods: readonly CodeMethod[],
 ): PackedBundle {
-  const sha256 = createHash("sha256").update(module).digest("hex");
+  const { sha256, ...timeout } = identityOf(module, methods);
   const parts = splitBundle(compress(module)).map((bytes, index) =>
     renderBundlePart(owner, sha256, index, Buffer.from(bytes).toString("base64")),
   );
   const names = parts.map(({ metadata }) => metadata.name);
-  const methodTimeoutMs = Math.max(0, ...methods.map(({ timeoutMs = 0 }) => timeoutMs));
-  const timeout = methodTimeoutMs === 0 ? {} : { methodTimeoutMs };
   return { reference: { sha256, parts: names, ...timeout }, parts };
 }

@@ -39,8 +39,9 @@ export interface Replayed extends Verdict {
 export async function replaySample(
   gateway: GatewayClient,
   { project, classes, program }: Build,
-  { name, file, module }: BuiltClass,
+  built: BuiltClass,
 ): Promise<readonly Replayed[] | undefined> {
+  const { name, file } = built;
   const cls = `${project.packageName}.${name}`;
   const sample = await readSample(gateway, cls).catch((cause: unknown) => {
     if (cause instanceof Refused && cause.refusal.code === "UNSUPPORTED") return undefined;
@@ -62,7 +63,7 @@ export async function replaySample(
       replayed.push({ object, ...(await replay(pool, url, input, writing)) });
     }
   };
-  const refused = await withLoadedClass(module, { ...project, file, program }, async ({ url }) => {
+  const refused = await withLoadedClass(built, { ...project, file, program }, async ({ url }) => {
     await Promise.all(Array.from({ length: CONCURRENCY }, () => work(url)));
     return undefined;
   }).finally(() => pool.close());

@@ -2,9 +2,9 @@
 // a broken one is reported before anything is sent.
 import { withSourceName } from "#workloads/runner/source-name.ts";
 
-import { buildClass } from "../bundle/build.ts";
+import { buildClass, type ClassBuild } from "../bundle/build.ts";
 import { Inputs } from "../bundle/inputs.ts";
-import { packBundle } from "../bundle/parts.ts";
+import { identityOf, packBundle } from "../bundle/parts.ts";
 import { findClasses } from "../class-files.ts";
 import { command } from "../command.ts";
 import { nameClass } from "../dev/class-name.ts";
@@ -19,7 +19,7 @@ const PLACEHOLDER_HINT =
   "environment or in .env: a placeholder is enough, because the value is not sent to the cluster";
 
 /** A class with its file and its compiled module. */
-export type BuiltClass = ClassFile & PackagedClass & { readonly module: string };
+export type BuiltClass = ClassFile & PackagedClass & Omit<ClassBuild, "kind">;
 
 type Packaged =
   | { readonly kind: "packaged"; readonly cls: BuiltClass }
@@ -51,7 +51,31 @@ export async function packagedClasses(
     classes.set(name, one.cls);
   }
   if (problems.size > 0) throw new Problem([...problems].join("\n"), "correct it and deploy again");
-  return [...classes.values()];
+  const built = [...classes.values()];
+  for (const warning of new Set(built.flatMap((cls) => cls.warnings))) warn(warning);
+  return built;
+}
+
+/** Gives the image to the classes that need one. Throws Problem if there is none for them. */
+export function withImage(
+  classes: readonly BuiltClass[],
+  reference: string | undefined,
+  warn: (line: string) => void,
+): readonly BuiltClass[] {
+  const reasons = classes.flatMap(({ file, imageReason }) =>
+    imageReason === undefined ? [] : `${file} needs an image: ${imageReason}`,
+  );
+  if (reference === undefined) {
+    if (reasons.length === 0) return classes;
+    const advice = `run "${command("build")}", build and push its image, and name it with --image`;
+    throw new Problem(reasons.join("\n"), advice);
+  }
+  if (reasons.length === 0) warn("--image is not used: no class needs an image");
+  return classes.map((cls) =>
+    cls.imageReason === undefined
+      ? cls
+      : { ...cls, image: { reference, ...identityOf(cls.module, cls.methods) } },
+  );
 }
 
 async function packageClass(
@@ -61,14 +85,16 @@ async function packageClass(
 ): Promise<Packaged> {
   const built = await buildClass(folder, file, new Inputs());
   if (built.kind === "refused") return built;
-  const named = await nameClass(built.module, { folder, file: file.file, program });
+  const named = await nameClass(built, { folder, file: file.file, program });
   if (named.kind === "refused") {
     const hint = READS_ENVIRONMENT.test(built.module) ? PLACEHOLDER_HINT : "";
     return { kind: "refused", problem: named.problem + hint };
   }
   const { name, methods, migrations } = named;
-  const cls = { ...file, name, methods, migrations, module: built.module };
-  if (built.kind === "source") {
+  const { kind, ...build } = built;
+  const cls = { ...file, ...build, name, methods, migrations };
+  if (built.imageReason !== undefined) return { kind: "packaged", cls };
+  if (kind === "source") {
     return { kind: "packaged", cls: { ...cls, source: withSourceName(file.source, file.file) } };
   }
   const bundle = packBundle({ package: packageName, class: name }, built.module, methods);

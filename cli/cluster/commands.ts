@@ -1,4 +1,4 @@
-// The commands for a cluster: deploy, check and logs.
+// The commands for a cluster: build, deploy, check and logs.
 import { InvalidArgumentError, type Command } from "commander";
 
 import { withTarget } from "../calls/gateway-command.ts";
@@ -26,6 +26,7 @@ interface DeployFlags extends ClusterFlags {
   readonly yes: boolean;
   readonly serviceAccount?: string;
   readonly print?: true;
+  readonly image?: string;
 }
 
 interface LogFlags extends ClusterFlags {
@@ -49,7 +50,7 @@ async function deployFolder(options: DeployFlags, programOf: ProgramOf): Promise
   const [
     { readRules },
     { gridWarnings, readSettings },
-    { packagedClasses },
+    { packagedClasses, withImage },
     { afterDeploy, checkEntries, deploy, interleaveWarning, openWarning, packageOf, packageText },
   ] = await Promise.all([
     import("../rules/file.ts"),
@@ -59,7 +60,7 @@ async function deployFolder(options: DeployFlags, programOf: ProgramOf): Promise
   ]);
   const rules = await readRules(project.folder);
   const program = programOf("cli/dev/class/main");
-  const classes = await packagedClasses(project, program, warn);
+  const classes = withImage(await packagedClasses(project, program, warn), options.image, warn);
   for (const note of rules === undefined ? [] : checkEntries(rules, classes)) warn(note);
   const names = classes.map(({ name }) => name);
   const settings = await readSettings(project, names);
@@ -104,8 +105,22 @@ async function checkFolder(options: TargetOptions, programOf: ProgramOf): Promis
   await runCheck({ project, classes, program }, options);
 }
 
+async function buildFolder(programOf: ProgramOf): Promise<void> {
+  const project = await openProject(process.cwd());
+  const [{ packagedClasses }, { writeImageContext }] = await Promise.all([
+    import("./classes.ts"),
+    import("../bundle/image.ts"),
+  ]);
+  const classes = await packagedClasses(project, programOf("cli/dev/class/main"), warn);
+  for (const line of await writeImageContext(project, classes)) say(line);
+}
+
 /** Adds the commands to the program. */
 export function addClusterCommands(program: Command, programOf: ProgramOf): void {
+  program
+    .command("build")
+    .description("writes a Dockerfile for the classes with native packages or a large bundle")
+    .action(() => buildFolder(programOf));
   program
     .command("deploy")
     .description("serves the classes of this folder in the cluster of the kubeconfig")
@@ -123,6 +138,7 @@ export function addClusterCommands(program: Command, programOf: ProgramOf): void
       "--service-account <name>",
       'check waiting workflows as this account; default: "default"',
     )
+    .option("--image <reference>", 'the image that was built after "oaas build"', imageOf)
     .option("--print", "print the package and its ConfigMaps instead of applying them")
     .action((options: DeployFlags) => deployFolder(options, programOf));
   withTarget(program.command("check"))
@@ -153,6 +169,11 @@ async function clusterOf(flags: ClusterFlags): Promise<Cluster & { readonly name
   const { openCluster } = await import("./kubeconfig.ts");
   const cluster = openCluster(flags.context);
   return { ...cluster, namespace: flags.namespace ?? cluster.namespace ?? "default" };
+}
+
+function imageOf(text: string): string {
+  if (/^[\w[][\w.:/@[\]-]{0,511}$/.test(text)) return text;
+  throw new InvalidArgumentError("write an image as NAME@sha256:DIGEST or NAME:TAG.");
 }
 
 function sinceOf(text: string): bigint {

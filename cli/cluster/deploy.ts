@@ -13,7 +13,7 @@ import {
 
 import { kubectlYaml } from "#api/convert/kubectl-yaml.ts";
 import { ANNOTATIONS, conditions, LABELS, labelValue } from "#api/meta/index.ts";
-import { durableCallsWarning } from "#api/oaas/v1alpha1/index.ts";
+import { durableCallsWarning, type ClassCode, type CodeImage } from "#api/oaas/v1alpha1/index.ts";
 import type { BundlePartConfigMap } from "#api/workload/oaas/classes/bundle.ts";
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { CHECK_CONTAINER } from "#controllers/class-runtime/plan/reports.ts";
@@ -52,6 +52,8 @@ export interface PackagedClass {
   readonly source: string;
   /** Sent instead of the source, for a class with imports. */
   readonly bundle?: PackedBundle;
+  /** Sent instead of the source, for a class whose bundle is in an image. */
+  readonly image?: CodeImage;
   readonly methods: readonly CodeMethod[];
   /** The length of its list of migrations. Default 0. */
   readonly migrations?: number;
@@ -65,9 +67,9 @@ export function packageOf(
   rules: ProjectRules | undefined,
   { metadata, spec = {} }: Settings = {},
 ): PackageObject {
-  const own = classes.map(({ name: cls, source, bundle }) => ({
-    ...(rules === undefined ? { name: cls } : rulesOf(rules, cls)),
-    code: bundle === undefined ? { source } : { bundle: bundle.reference },
+  const own = classes.map((cls) => ({
+    ...(rules === undefined ? { name: cls.name } : rulesOf(rules, cls.name)),
+    code: codeOf(cls),
   }));
   return {
     apiVersion: API_VERSION,
@@ -75,6 +77,11 @@ export function packageOf(
     metadata: { name, ...(namespace === undefined ? {} : { namespace }), ...metadata },
     spec: mergeSpec({ ...rules, classes: own }, spec),
   };
+}
+
+function codeOf({ source, bundle, image }: PackagedClass): ClassCode {
+  if (image !== undefined) return { image };
+  return bundle === undefined ? { source } : { bundle: bundle.reference };
 }
 
 /** Warnings about the entries of the classes. Throws Problem for an unknown class or method. */
@@ -333,9 +340,9 @@ async function isOldCodeCalled(
   classes: readonly PackagedClass[],
 ): Promise<boolean> {
   const versions = new Map(
-    classes.map(({ name, source, bundle }) => [
+    classes.map(({ name, source, bundle, image }) => [
       labelValue(codeFunctionName(name)),
-      bundle?.reference.sha256 ?? source,
+      (image ?? bundle?.reference)?.sha256 ?? source,
     ]),
   );
   const pods = await config

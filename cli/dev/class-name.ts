@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 
+import type { ClassModule } from "../bundle/build.ts";
 import { startClass, startHost, type ClassProcess, type ClassStart } from "./class-process.ts";
 import { withModuleFile } from "./module-file.ts";
 
@@ -28,7 +29,7 @@ interface ClassPlace {
 }
 
 /** Loads the module of a class, as a pod would. */
-export function nameClass(code: string, place: ClassPlace): Promise<NamedClass> {
+export function nameClass(code: ClassModule, place: ClassPlace): Promise<NamedClass> {
   return withLoadedClass(code, { ...place, packageName: "none" }, ({ name, methods, migrations }) =>
     Promise.resolve({
       kind: "named",
@@ -41,7 +42,7 @@ export function nameClass(code: string, place: ClassPlace): Promise<NamedClass> 
 
 /** Serves the module of a class during `use`, without a data service or a gateway. */
 export function withLoadedClass<T>(
-  code: string,
+  code: ClassModule,
   place: ClassPlace & { readonly packageName: string },
   use: (loaded: ClassProcess) => Promise<T>,
 ): Promise<T | Extract<ClassStart, { kind: "refused" }>> {

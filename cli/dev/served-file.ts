@@ -10,12 +10,14 @@ import {
 } from "#api/workload/oaas/classes/code.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 import type { KeptSocket } from "#workloads/runner/crashes/kept-socket.ts";
+import { hasAttachments } from "#workloads/runner/module-folder.ts";
 
-import { buildClass } from "../bundle/build.ts";
+import { buildClass, type ClassModule } from "../bundle/build.ts";
 import { Inputs } from "../bundle/inputs.ts";
+import { command } from "../command.ts";
 import { startClass, type ClassProcess, type ClassStart } from "./class-process.ts";
 import type { ServedClass } from "./collection.ts";
-import { withModuleFile } from "./module-file.ts";
+import { writeModuleFile } from "./module-file.ts";
 
 /** A process that ends this soon, and without a call, is restarted after a growing pause. */
 const SETTLED_MS = 2000;
@@ -63,6 +65,8 @@ export class ServedFile {
   /** Restarts since a process last ran for {@link SETTLED_MS}. The first has no pause. */
   #restarts = 0;
   #problem: string | undefined;
+  /** Whether the newest build needs an image. Only a change to true is told. */
+  #needsImage = false;
 
   constructor(host: FileHost, file: string, inspectPort: number | undefined) {
     this.#host = host;
@@ -112,8 +116,9 @@ export class ServedFile {
         this.#tellRefused(built.problem);
         return;
       }
-      const { module } = built;
-      const problem = await this.#replace(module, loading.signal);
+      const { module, imageReason } = built;
+      this.#tellImage(imageReason);
+      const problem = await this.#replace(built, loading.signal);
       if (loading.signal.aborted && problem !== undefined) return;
       if (problem === undefined) this.#tellServed(startedAt);
       else this.#tellRefused(problem);
@@ -146,24 +151,31 @@ export class ServedFile {
   }
 
   /** Replaces the served version with this module. Returns the problem, or undefined on success. */
-  async #replace(code: string, signal: AbortSignal): Promise<string | undefined> {
+  async #replace(code: ClassModule, signal: AbortSignal): Promise<string | undefined> {
     const started = await this.#start(code, signal);
     if (started.kind === "refused") return started.problem;
     return await this.#takeOver(started.process, code);
   }
 
-  async #start(code: string, signal: AbortSignal, socket?: KeptSocket): Promise<ClassStart> {
+  async #start(code: ClassModule, signal: AbortSignal, socket?: KeptSocket): Promise<ClassStart> {
     const [host, file] = [this.#host, this.#file];
     const { folder, packageName } = host;
     const print = (line: string): void => host.print(this.name ?? file, line);
-    const started = await withModuleFile(code, folder, (module) =>
-      startClass(host.takeHost(), { module, folder, file, packageName, print, signal, socket }),
-    );
-    host.prepareHost();
-    return started;
+    const { path: module, remove } = await writeModuleFile(code, folder);
+    let started: ClassStart | undefined;
+    try {
+      const version = { module, folder, file, packageName, print, signal, socket };
+      started = await startClass(host.takeHost(), version);
+      host.prepareHost();
+      return started;
+    } finally {
+      // Files and packages may be read at any call.
+      if (started?.kind !== "serves" || !hasAttachments(code.module)) remove();
+      else started.process.ended.then(remove).catch((cause: unknown) => print(errorMessage(cause)));
+    }
   }
 
-  async #takeOver(next: ClassProcess, code: string): Promise<string | undefined> {
+  async #takeOver(next: ClassProcess, code: ClassModule): Promise<string | undefined> {
     const { owners, serve } = this.#host;
     const { name, url, revision, methods, indexes } = next;
     const owner = owners.get(name) ?? this.#file;
@@ -216,7 +228,7 @@ export class ServedFile {
   /**
    * Restarts the class in a new process when its process ends, which the author's code can cause.
    */
-  #restartAfter(process: ClassProcess, code: string): void {
+  #restartAfter(process: ClassProcess, code: ClassModule): void {
     const startedAt = performance.now();
     void process.ended.then((by) => {
       if (this.#current !== process) return;
@@ -236,7 +248,7 @@ export class ServedFile {
    * Serves the same code on the same socket, as the supervisor of a pod does. New calls wait for
    * it, and the call that has crashed is not mistaken for a call of new code.
    */
-  async #revive(lost: ClassProcess, code: string): Promise<void> {
+  async #revive(lost: ClassProcess, code: ClassModule): Promise<void> {
     const { signal } = (this.#reviving = new AbortController());
     if (this.#current !== lost || this.#isStopped) return;
     const startedAt = performance.now();
@@ -271,6 +283,13 @@ export class ServedFile {
     const { name = "", methods = [] } = this.#current ?? {};
     const list = methods.map((method) => method.name).join(", ");
     this.#host.tell(`${this.#file}: ${name} is live after ${seconds}: ${list}`);
+  }
+
+  #tellImage(reason: string | undefined): void {
+    if (reason !== undefined && !this.#needsImage) {
+      this.#host.tell(`${this.#file}: a deploy needs "${command("build")}": ${reason}`);
+    }
+    this.#needsImage = reason !== undefined;
   }
 
   #tellRefused(problem: string): void {

@@ -108,6 +108,7 @@ function refuseConflicts(
     refuseUnknown(cls.name, `${path}.name`);
     const fromFile = `conflicts with the file of class ${cls.name}, which "oaas deploy" sends`;
     refuseSet(cls.code ?? {}, `${path}.code`, ["source", "bundle", "configMapKeyRef"], fromFile);
+    refuseSet(cls.code ?? {}, `${path}.code`, ["image"], 'is set by "oaas deploy --image"');
     refuseSet(cls, path, ["allow"], IN_RULES);
     for (const [at, { schedule }] of (cls.timers ?? []).entries()) {
       if (schedule === undefined || parseSchedule(schedule) !== undefined) continue;

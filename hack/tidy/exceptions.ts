@@ -3,7 +3,7 @@ import type { TidyException } from "./model.ts";
 
 /** The files that match texts other than the project's errors, and what those texts are. */
 const OTHER_TEXTS: Readonly<Record<string, string>> = {
-  "cli/bundle/build.ts": "the messages are esbuild's",
+  "cli/bundle/advice.ts": "the messages are esbuild's",
   "cli/calls/zenoh.ts": "the warning is Node's",
   "cli/cluster/connection.ts":
     "the messages are those of the API server and of the WebSocket library",
@@ -21,6 +21,7 @@ const OTHER_TEXTS: Readonly<Record<string, string>> = {
   "operators/oaas/grpc/plain-words.ts": "the message is that of grpc-js",
   "operators/rawstor/target-port.ts": "the event is the kubelet's",
   "workloads/sdk/classes/host/workflow/combinators.ts": "ECMAScript defines the text of a built-in",
+  "workloads/runner/module-folder.ts": "the text is the fixed start of a bundle with files",
 };
 
 /** The accepted breaches, sorted by path. */

@@ -95,7 +95,7 @@ describe("the tutorial's operator", () => {
   it("is installed by its chart", async () => {
     for (const block of blocksOfSteps(9, 9)) {
       if (!block.text.startsWith("docker build")) await tutorial.follow([block]);
-      else tutorial.env["IMAGE"] = await loadProjectImage(world.cluster, tutorial);
+      else tutorial.env["IMAGE"] = await loadProjectImage(world.cluster, "scheduler", tutorial);
     }
   }, 600_000);
 

@@ -1,7 +1,7 @@
 // Turns a source or a bundle into its report. It compiles or verifies the code, writes and loads
 // it, and constructs the class.
 import { createHash } from "node:crypto";
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { dirname, join, sep } from "node:path";
 import { gunzipSync } from "node:zlib";
 
@@ -13,14 +13,20 @@ import {
   RESTORE_MIGRATIONS,
   type CodeReport,
 } from "#api/workload/oaas/classes/code.ts";
-import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
+import {
+  imageBundleFile,
+  RUNNER_ENV,
+  RUNNER_NODE_MAJOR,
+} from "#api/workload/oaas/programs/runner.ts";
 
-import { compileClass, sdkModule } from "./compile.ts";
+import { compileClass } from "./compile.ts";
 import { loadClass, reportOf } from "./load.ts";
+import { writeModule } from "./module-folder.ts";
 import { sourceNameOf } from "./source-name.ts";
 
 const PROBLEMS_SHOWN = 5;
 const BUNDLE = "the bundle";
+const REBUILD = 'run "oaas build", build and push its image, and deploy that image';
 
 /** A source that cannot run. The message names the file, the line and the fault. */
 export class SourceError extends Error {
@@ -53,11 +59,25 @@ export async function checkBundle(bundle: MountedBundle, path: string): Promise<
   const module = await joinParts(bundle).catch((cause: unknown) => {
     throw new SourceError(`${BUNDLE} cannot be read: ${errorMessage(cause)}`, { cause });
   });
-  const found = createHash("sha256").update(module).digest("hex");
-  if (found !== bundle.sha256) {
-    throw new SourceError(`${BUNDLE} has the digest ${found}, not ${bundle.sha256}`);
+  await writeModule(path, verified(module, bundle.sha256));
+  return await checkModule(path, BUNDLE);
+}
+
+/** Checks the bundle with this digest in the `folder` of a class's image, beside its packages. */
+export async function checkImage(
+  folder: string,
+  sha256: string,
+  path: string,
+): Promise<CodeReport> {
+  if (Number.parseInt(process.versions.node, 10) < RUNNER_NODE_MAJOR) {
+    const fault = `the image has Node ${process.version}; the runner needs ${RUNNER_NODE_MAJOR}`;
+    throw new SourceError(`code.image: ${fault}: ${REBUILD}`);
   }
-  await writeModule(path, module);
+  const module = await readFile(join(folder, imageBundleFile(sha256))).catch((cause: unknown) => {
+    const fault = `the image does not hold this version of the class (${errorMessage(cause)})`;
+    throw new SourceError(`code.image: ${fault}: ${REBUILD}`, { cause });
+  });
+  await writeModule(path, verified(module, sha256), (name) => join(folder, "node_modules", name));
   return await checkModule(path, BUNDLE);
 }
 
@@ -75,15 +95,6 @@ export function storageProblemOf(
   return env[RUNNER_ENV.shardType] === "Mst" ? mstProblemOf(report) : undefined;
 }
 
-/** Writes a module, and beside it the package "oaas" that leads to this program's SDK. */
-export async function writeModule(path: string, module: string | Uint8Array): Promise<void> {
-  const sdk = join(dirname(path), "node_modules", "oaas");
-  await mkdir(sdk, { recursive: true });
-  await writeFile(join(sdk, "package.json"), '{"type":"module","exports":"./index.js"}');
-  await writeFile(join(sdk, "index.js"), sdkModule());
-  await writeFile(path, module);
-}
-
 /**
  * Describes why a module does not load, prefixed by the place in the sources below `root`, or by
  * `file` if the error has no place.
@@ -92,7 +103,13 @@ export function faultOf(cause: unknown, file: string, root: string): string {
   return `${placeOf(cause, root) ?? file}: ${errorMessage(cause)}`;
 }
 
-async function joinParts({ folder, parts }: MountedBundle): Promise<Uint8Array> {
+function verified(module: Buffer, sha256: string): string {
+  const found = createHash("sha256").update(module).digest("hex");
+  if (found !== sha256) throw new SourceError(`${BUNDLE} has the digest ${found}, not ${sha256}`);
+  return module.toString("utf8");
+}
+
+async function joinParts({ folder, parts }: MountedBundle): Promise<Buffer> {
   const files = Array.from({ length: parts }, (_, index) => join(folder, bundlePartFile(index)));
   const compressed = Buffer.concat(await Promise.all(files.map((file) => readFile(file))));
   return gunzipSync(compressed, { maxOutputLength: BUNDLE_MODULE_BYTES_MAX });

@@ -2,21 +2,23 @@
 // loop without end, or a process.exit, ends this version and nothing more. It is started before
 // there is a class to serve, so that a save need not wait for it.
 import { hash } from "node:crypto";
-import { readFile } from "node:fs/promises";
+import { readFile, realpath } from "node:fs/promises";
 import { close, open } from "node:inspector";
+import { dirname } from "node:path";
 
 import { FUNCTION_ENV } from "#api/workload/oaas/programs/function.ts";
 import { parsePrincipal, PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import { faultOf } from "#workloads/runner/check.ts";
 import { loadClass, reportOf } from "#workloads/runner/load.ts";
 import { serveClass } from "#workloads/runner/serve.ts";
-import { logUnhandledErrors } from "#workloads/runner/unhandled.ts";
+import { classLogger, logUnhandledErrors } from "#workloads/runner/unhandled.ts";
 import { frozenCaller } from "#workloads/sdk/caller.ts";
 import { extractPackageMetadata } from "#workloads/sdk/classes/index.ts";
 import type { Admit } from "#workloads/sdk/index.ts";
 
 import { servedName } from "../../generated-names.ts";
 import type { ClassOrder, ClassReport } from "./messages.ts";
+import { watchReads } from "./unlisted-reads.ts";
 
 const REVISION_LENGTH = 10;
 
@@ -48,7 +50,14 @@ async function revisionOf(module: string): Promise<string> {
 async function serve(order: Extract<ClassOrder, { kind: "serve" }>, socket: object): Promise<void> {
   const { module, folder, file, packageName } = order;
   await tell({ kind: "loading" });
+  const log = classLogger();
+  let lastRead = "";
   try {
+    const folders = { project: await realpath(folder), bundle: await realpath(dirname(module)) };
+    watchReads(folders, (warning) => {
+      lastRead = `\n  ${warning}`;
+      log.warn(warning);
+    });
     const target = await loadClass(module);
     const { methods, indexes = [], migrations = 0 } = reportOf(target);
     const [described] = extractPackageMetadata(target).classes;
@@ -59,7 +68,7 @@ async function serve(order: Extract<ClassOrder, { kind: "serve" }>, socket: obje
     const onFirstCall = (): void => void tell({ kind: "called" });
     await serveClass(module, env, { socket, onFirstCall, admit });
   } catch (cause: unknown) {
-    await tell({ kind: "refused", problem: faultOf(cause, file, folder) });
+    await tell({ kind: "refused", problem: faultOf(cause, file, folder) + lastRead });
     process.exit(1);
   }
 }

@@ -262,6 +262,17 @@ const OTHERS: readonly E2eSuite[] = [
     about: [...CLASSES, "controllers/class-runtime/render"],
   },
   {
+    name: "class-image",
+    minutes: 3,
+    images: CODE,
+    isNamespaced: true,
+    about: [
+      "cli/bundle",
+      "workloads/runner/program.ts",
+      "controllers/class-runtime/render/code.ts",
+    ],
+  },
+  {
     name: "zenoh",
     minutes: 1.5,
     images: CODE,

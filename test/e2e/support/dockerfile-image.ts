@@ -1,41 +1,65 @@
-// Stands in for `docker build` and `docker push` of a scaffolded operator, because the tests have no
-// container engine. The instructions run in a folder, and this machine's Node replaces the base.
-import { cp, mkdir, readFile } from "node:fs/promises";
-import { join } from "node:path";
+// Stands in for `docker build` and `docker push` of a user's project, because the tests have no
+// container engine. Each stage runs in a folder, and this machine's Node replaces the base.
+import { cp, mkdtemp, readFile } from "node:fs/promises";
+import { join, relative } from "node:path";
 
 import type { Cluster } from "#hack/cluster/index.ts";
-import type { Tutorial } from "#test/support/operator-tutorial.ts";
 
 import { loadToolImage } from "./tool-image.ts";
 
+const WORKDIR = "/app";
+
+/** A folder with a Dockerfile, and the means to build it. */
+export interface ImageProject {
+  readonly project: string;
+  /** A temporary folder for the stages and the archive. */
+  readonly home: string;
+  /** Runs a command line in a folder, and throws if it fails. */
+  shell(text: string, cwd: string): Promise<unknown>;
+}
+
 /** Builds the project's Dockerfile, loads the image on every node, and returns its reference. */
-export async function loadProjectImage(cluster: Cluster, tutorial: Tutorial): Promise<string> {
-  const appFolder = join(tutorial.home, "image");
-  await mkdir(appFolder);
-  const dockerfile = await readFile(join(tutorial.project, "Dockerfile"), "utf8");
+export async function loadProjectImage(
+  cluster: Cluster,
+  name: string,
+  source: ImageProject,
+): Promise<string> {
+  const dockerfile = await readFile(join(source.project, "Dockerfile"), "utf8");
   const declared: { user?: string; entrypoint?: readonly string[] } = {};
-  for (const line of dockerfile.trim().split("\n")) {
+  const stages = new Map<string, string>();
+  let appFolder = "";
+  for (const line of dockerfile.trim().split(/\n+/)) {
     const [instruction, ...words] = line.split(" ");
     const rest = words.join(" ");
-    if (instruction === "COPY") await copy(tutorial.project, appFolder, words);
-    else if (instruction === "RUN") await tutorial.shell(rest, appFolder);
+    if (/^FROM node:24(-slim)?( AS \w+)?$/.test(line)) {
+      appFolder = await mkdtemp(join(source.home, "stage-"));
+      stages.set(`--from=${words[2]}`, appFolder);
+    } else if (instruction === "COPY") await copy(source.project, stages, appFolder, words);
+    else if (instruction === "RUN") await source.shell(rest, appFolder);
     else if (instruction === "USER") declared.user = rest;
     else if (instruction === "ENTRYPOINT") declared.entrypoint = JSON.parse(rest);
-    else if (!["FROM node:24-slim", "WORKDIR /app"].includes(line)) {
+    else if (line !== `WORKDIR ${WORKDIR}`) {
       throw new Error(`the test cannot follow this line of the Dockerfile: ${line}`);
     }
   }
   const programs = [process.execPath];
   const links = { "bin/node": process.execPath };
-  const image = { name: "scheduler", programs, links, appFolder, ...declared };
-  // The image differs with every change of the framework, so its archive is not kept.
-  return await loadToolImage(cluster, image, tutorial.home);
+  const image = { name, programs, links, appFolder, ...declared };
+  // The image differs with every change of the project, so its archive is not kept.
+  return await loadToolImage(cluster, image, source.home);
 }
 
-async function copy(from: string, to: string, words: readonly string[]): Promise<void> {
+async function copy(
+  project: string,
+  stages: ReadonlyMap<string, string>,
+  to: string,
+  words: readonly string[],
+): Promise<void> {
+  const stage = stages.get(words[0] ?? "");
   const target = words.at(-1) ?? "";
-  for (const source of words.slice(0, -1)) {
-    const path = join(to, target, target.endsWith("/") ? source : "");
-    await cp(join(from, source), path, { recursive: true });
+  for (const source of words.slice(stage === undefined ? 0 : 1, -1)) {
+    const from =
+      stage === undefined ? join(project, source) : join(stage, relative(WORKDIR, source));
+    await cp(from, join(to, target, target.endsWith("/") ? source : ""), { recursive: true });
   }
 }

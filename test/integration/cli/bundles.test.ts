@@ -21,10 +21,12 @@ import type { PackageObject } from "#cli/cluster/deploy.ts";
 import { initClass } from "#cli/init.ts";
 
 import type { Files } from "./project-folder.ts";
-import { link, makeFolder, orderText, ROOT, runProgram, writeFiles } from "./project-folder.ts";
+import { link, makeFolder, npmPackage, orderText, ROOT } from "./project-folder.ts";
+import { runProgram, writeFiles } from "./project-folder.ts";
 
 const MONEY = { "money.ts": "export const double = (n: number) => n * 2;\nexport type Cents = 1;" };
 const ORDER = orderText('import { double } from "./money.ts";', "double(2)");
+const USES_FAST = orderText('import fast from "fast";', "fast");
 
 let folder: string;
 beforeEach(async () => {
@@ -32,13 +34,6 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true }));
 afterAll(() => stop());
-
-function npmPackage(name: string, code: string, manifest: object = {}): Files {
-  return {
-    [`node_modules/${name}/package.json`]: JSON.stringify({ name, ...manifest }),
-    [`node_modules/${name}/index.js`]: code,
-  };
-}
 
 async function built(source: string, files: Files = {}, project = folder): Promise<BuiltClass> {
   await writeFiles(project, { ...files, "order.ts": source });
@@ -113,44 +108,73 @@ it("a bundle is the same in every folder, with installed or linked packages", as
   expect(installed + map).not.toContain("oaas-project-");
 });
 
-describe("refusals", () => {
-  const USES_FAST = orderText('import fast from "fast";', "fast");
+describe("a class that needs an image", () => {
+  const fast = (code: string, manifest: object = {}): Files =>
+    npmPackage("fast", code, { version: "1.2.3", ...manifest });
 
   it.each<[string, Files]>([
-    ["gypfile", npmPackage("fast", "", { gypfile: true })],
-    ["a loader", npmPackage("fast", "", { dependencies: { "node-gyp-build": "4" } })],
-    ["binaries", npmPackage("fast", "", { optionalDependencies: { "@fast/linux-x64": "1" } })],
-    ["binding.gyp", { ...npmPackage("fast", ""), "node_modules/fast/binding.gyp": "" }],
-    ["an addon", { ...npmPackage("fast", 'require("./a.node")'), "node_modules/fast/a.node": "" }],
-  ])("a native package with %s is named, with the fix", async (_sign, files) => {
-    expect(await built(USES_FAST, files)).toEqual({
-      kind: "refused",
-      problem: expect.stringMatching(/:\d+:\d+: package "fast" has native code.*its own image$/),
+    ["gypfile", fast("'inside'()", { gypfile: true })],
+    ["a loader", fast("'inside'()", { dependencies: { "node-gyp-build": "4" } })],
+    ["binaries", fast("'inside'()", { optionalDependencies: { "@fast/linux-x64": "1" } })],
+    ["binding.gyp", { ...fast("'inside'()"), "node_modules/fast/binding.gyp": "" }],
+    ["an addon", { ...fast("'inside'(require('./a.node'))"), "node_modules/fast/a.node": "" }],
+  ])("leaves out a native package with %s", async (_sign, files) => {
+    expect(await built(USES_FAST, files)).toMatchObject({
+      imageReason: 'package "fast" has native code',
+      module: expect.not.stringContaining("inside"),
     });
   });
 
-  it("a native dependency is named with its user, and left out if it is optional", async () => {
-    const addon = npmPackage("addon", "throw 'bundled'", { gypfile: true });
+  it("names a native dependency, unless that is optional", async () => {
+    const addon = npmPackage("addon", "throw 'bundled'", { gypfile: true, version: "1.0.0" });
     const code = 'exports.load = () => [require("addon"), require("absent")];';
-    expect(await built(USES_FAST, { ...addon, ...npmPackage("fast", code) })).toMatchObject({
-      problem: expect.stringContaining('package "addon", which "fast" needs, has native code'),
+    const absent = { peerDependenciesMeta: { absent: { optional: true } } };
+    expect(await built(USES_FAST, { ...addon, ...fast(code, absent) })).toMatchObject({
+      imageReason: 'package "addon" has native code',
     });
-    const optional = {
-      optionalDependencies: { addon: "1" },
-      peerDependenciesMeta: { absent: { optional: true } },
-    };
-    expect(await moduleOf(USES_FAST, npmPackage("fast", code, optional))).not.toContain("bundled");
+    const optional = { ...absent, optionalDependencies: { addon: "1" } };
+    expect(await built(USES_FAST, fast(code, optional))).toMatchObject({
+      imageReason: undefined,
+      module: expect.not.stringContaining("bundled"),
+    });
   });
 
-  it("a bundle over the limit names its largest package", async () => {
+  it("names the largest package of a bundle over the limit", async () => {
     const code = `module.exports = "${randomBytes(3.3e6).toString("base64")}";`;
-    expect(await built(USES_FAST, npmPackage("fast", code))).toMatchObject({
-      problem: expect.stringMatching(
-        /^order\.ts: .*limit is 3145728\. Largest: package "fast" .*image/,
-      ),
+    expect(await built(USES_FAST, fast(code))).toMatchObject({
+      imageReason: expect.stringMatching(/limit is 3145728\. Largest: package "fast" /),
     });
   }, 120_000);
 
+  it("has another digest with another version of its package", async () => {
+    const first = await moduleOf(USES_FAST, fast("", { gypfile: true }));
+    expect(await moduleOf(USES_FAST, fast("", { gypfile: true, version: "2.0.0" }))).not.toBe(
+      first,
+    );
+  });
+
+  it("is refused with a linked native package, two versions of one, or a bare addon", async () => {
+    const manifest = (version: string) => JSON.stringify({ name: "fast", gypfile: true, version });
+    await writeFiles(folder, { "checkout/package.json": manifest("1.0.0") });
+    await link(join(folder, "linked"), "fast", join(folder, "checkout"));
+    const twice = {
+      ...fast("", { gypfile: true }),
+      ...npmPackage("old", 'require("fast");'),
+      "node_modules/old/node_modules/fast/package.json": manifest("0.1.0"),
+    };
+    expect([
+      await built(USES_FAST, {}, join(folder, "linked")),
+      await built(orderText('import "fast"; import "old";', "1"), twice),
+      await built(orderText('import "./a.node";', "1"), { "a.node": "" }),
+    ]).toMatchObject([
+      { problem: expect.stringContaining("install it from a registry") },
+      { problem: expect.stringContaining("in versions 0.1.0 and 1.2.3: install only one") },
+      { problem: expect.stringContaining("a.node is native code and cannot be bundled") },
+    ]);
+  });
+});
+
+describe("refusals", () => {
   it.each<[Files, RegExp]>([
     [{}, /^order\.ts:2:\d+: Could not resolve "fast": .*"npm install fast"$/],
     [

@@ -77,7 +77,9 @@ beforeEach(() => {
 });
 afterAll(() => void api.close());
 
-function bundled(name: string, bytes: number, packageName = "shop"): Required<PackagedClass> {
+type BundledClass = Required<Omit<PackagedClass, "image">>;
+
+function bundled(name: string, bytes: number, packageName = "shop"): BundledClass {
   const module = randomBytes(bytes).toString("base64");
   return { ...PLAIN, name, bundle: packBundle({ package: packageName, class: name }, module, []) };
 }
@@ -167,7 +169,7 @@ it("a refused package changes no part", async () => {
 
 it("waits until no pod runs another bundle", async () => {
   const [previous, next] = [bundled("Cart", 10), bundled("Cart", 20)];
-  const podOf = ({ bundle }: Required<PackagedClass>): object => ({
+  const podOf = ({ bundle }: BundledClass): object => ({
     metadata: { labels: { [LABELS.function]: "Cart.code" } },
     spec: {
       containers: [],

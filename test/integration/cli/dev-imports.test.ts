@@ -10,7 +10,7 @@ import { freePort } from "#test/support/free-ports.ts";
 import { OaasDev, SHELL_ENV } from "#test/support/oaas-dev.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import { link, makeFolder, orderText, ROOT, writeFiles } from "./project-folder.ts";
+import { link, makeFolder, npmPackage, orderText, ROOT, writeFiles } from "./project-folder.ts";
 
 jest.setTimeout(180_000);
 
@@ -100,6 +100,54 @@ it("reloads when a missing package is installed, and logs an error with its own 
   await dev.prints(LIVE);
   await go();
   await dev.prints("(money.ts:3:22)");
+});
+
+it("follows the aliases of tsconfig.json when it changes", async () => {
+  const aliasTo = (path: string) =>
+    JSON.stringify({ compilerOptions: { paths: { "@/*": [path] } } });
+  await writeFiles(folder, {
+    "a/n.ts": "export default 1;",
+    "b/n.ts": "export default 2;",
+    "order.ts": orderText('import n from "@/n";', "n"),
+  });
+  await dev.prints("define the alias");
+  for (const [path, result] of Object.entries({ "./a/*": "1", "./b/*": "2" })) {
+    await writeFiles(folder, { "tsconfig.json": aliasTo(path) });
+    await dev.prints(LIVE);
+    expect(await go()).toBe(result);
+  }
+});
+
+it("warns of a read that would fail in a pod, and reloads a listed file", async () => {
+  const read = 'readFile(["prompts", "a.txt"].join("/"), "utf8")';
+  await writeFiles(folder, {
+    "prompts/a.txt": "one",
+    "order.ts": orderText('import { readFile } from "node:fs/promises";', read),
+  });
+  await dev.prints(LIVE);
+  expect([await go(), await go()]).toEqual(['"one"', '"one"']);
+  await dev.prints('reads prompts/a.txt, which a pod does not have: list it under "oaas.assets"');
+  const manifest = { name: "shop", type: "module" };
+  await writeFiles(folder, {
+    "package.json": JSON.stringify({ ...manifest, oaas: { assets: ["prompts"] } }),
+  });
+  await dev.prints(LIVE);
+  await writeFiles(folder, { "prompts/a.txt": "two" });
+  await dev.prints(LIVE);
+  expect(await go()).toBe('"two"');
+  expect(dev.output.match(/the class reads/g)).toHaveLength(1);
+  await writeFiles(folder, { "package.json": JSON.stringify(manifest) });
+  await dev.prints(LIVE);
+});
+
+it("loads a native package from the project at a call, and says that it needs an image", async () => {
+  await writeFiles(folder, {
+    ...npmPackage("fast", "module.exports = __dirname;", { gypfile: true, version: "1.0.0" }),
+    "order.ts": orderText("", '(await import("fast")).default'),
+  });
+  await dev.prints('oaas build": package "fast" has native code');
+  await dev.prints(LIVE);
+  expect(JSON.parse(await go())).toBe(join(folder, "node_modules/fast"));
 });
 
 it("a class that refers to itself keeps its name", async () => {

@@ -25,6 +25,14 @@ export async function writeFiles(folder: string, files: Files): Promise<void> {
   }
 }
 
+/** The files of an installed package whose index.js is `code`. */
+export function npmPackage(name: string, code: string, manifest: object = {}): Files {
+  return {
+    [`node_modules/${name}/package.json`]: JSON.stringify({ name, ...manifest }),
+    [`node_modules/${name}/index.js`]: code,
+  };
+}
+
 /** Links `target` into the folder's node_modules under this name. */
 export async function link(folder: string, name: string, target: string): Promise<void> {
   const path = join(folder, "node_modules", name);
