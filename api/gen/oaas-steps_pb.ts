@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file oaas-steps.proto.
  */
 export const file_oaas_steps: GenFile = /*@__PURE__*/
-  fileDesc("ChBvYWFzLXN0ZXBzLnByb3RvEgRvYWFzIiQKBFN0ZXASDAoEbmFtZRgBIAEoCRIOCgZyZXN1bHQYAiABKAwi8gEKEVJlY29yZFN0ZXBSZXF1ZXN0Eg4KBmNsc19pZBgBIAEoCRIUCgxwYXJ0aXRpb25faWQYAiABKA0SEQoJb2JqZWN0X2lkGAMgASgJEhUKDWludm9jYXRpb25faWQYBCABKAkSGAoEc3RlcBgFIAEoCzIKLm9hYXMuU3RlcBIOCgZzZWNyZXQYBiABKAkSHQoEc2VuZBgHIAEoCzIPLm9wcmMuTGF0ZXJDYWxsEicKBm90aGVycxgIIAMoCzIXLm9hYXMuUmVjb3JkU3RlcFJlcXVlc3QSGwoHZWFybGllchgJIAEoCzIKLm9hYXMuU3RlcCI4ChJSZWNvcmRTdGVwUmVzcG9uc2USEQoJY2FuY2VsbGVkGAEgASgIEg8KB3JlZnVzZWQYAiADKA0irgEKEExpc3RTdGVwc1JlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYAyABKAkSFQoNaW52b2NhdGlvbl9pZBgEIAEoCRIUCgxhd2FpdF9jYW5jZWwYBSABKAgSEAoIcHJvZ3Jlc3MYBiABKAkSDgoGc2VjcmV0GAcgASgJEhIKCmF3YWl0X25ld3MYCCABKAkiYgoRTGlzdFN0ZXBzUmVzcG9uc2USGQoFc3RlcHMYASADKAsyCi5vYWFzLlN0ZXASEQoJY2FuY2VsbGVkGAIgASgIEg4KBm5vd19tcxgDIAEoBBIPCgdub3RpY2VzGAQgASgNItkBCgtFbWl0UmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgDIAEoCRIVCg1pbnZvY2F0aW9uX2lkGAQgASgJEg4KBnNlY3JldBgFIAEoCRILCgNydW4YBiABKAkSDQoFYmF0Y2gYByABKA0SHAoFaXRlbXMYCCADKAsyDS5vYWFzLkVtaXR0ZWQSDQoFZm5faWQYCSABKAkSIQoGb3RoZXJzGAogAygLMhEub2Fhcy5FbWl0UmVxdWVzdCJSCgdFbWl0dGVkEgwKBGtpbmQYASABKAkSDAoEc3RlcBgCIAEoCRINCgVzY29wZRgDIAEoCRINCgV2YWx1ZRgEIAEoCRINCgV0eXBlcxgFIAEoCSIfCgxFbWl0UmVzcG9uc2USDwoHcmVmdXNlZBgBIAMoDSKlAQoRUmVhZFN0cmVhbVJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYBCABKAkSFQoNaW52b2NhdGlvbl9pZBgFIAEoCRIOCgZjdXJzb3IYBiABKAkSDQoFd2FpdHMYByABKAgSEgoKYXdhaXRzX2VuZBgIIAEoCBINCgVmbl9pZBgJIAEoCSJKChJSZWFkU3RyZWFtUmVzcG9uc2USIQoGZXZlbnRzGAEgAygLMhEub2Fhcy5TdHJlYW1FdmVudBIRCgloYXNfZW5kZWQYAiABKAgiOQoLU3RyZWFtRXZlbnQSDAoEa2luZBgBIAEoCRIOCgZjdXJzb3IYAiABKAkSDAoEZGF0YRgDIAEoCTK1AQoFU3RlcHMSPwoKUmVjb3JkU3RlcBIXLm9hYXMuUmVjb3JkU3RlcFJlcXVlc3QaGC5vYWFzLlJlY29yZFN0ZXBSZXNwb25zZRI8CglMaXN0U3RlcHMSFi5vYWFzLkxpc3RTdGVwc1JlcXVlc3QaFy5vYWFzLkxpc3RTdGVwc1Jlc3BvbnNlEi0KBEVtaXQSES5vYWFzLkVtaXRSZXF1ZXN0GhIub2Fhcy5FbWl0UmVzcG9uc2ViBnByb3RvMw", [file_oprc_data]);
+  fileDesc("ChBvYWFzLXN0ZXBzLnByb3RvEgRvYWFzIiQKBFN0ZXASDAoEbmFtZRgBIAEoCRIOCgZyZXN1bHQYAiABKAwi8gEKEVJlY29yZFN0ZXBSZXF1ZXN0Eg4KBmNsc19pZBgBIAEoCRIUCgxwYXJ0aXRpb25faWQYAiABKA0SEQoJb2JqZWN0X2lkGAMgASgJEhUKDWludm9jYXRpb25faWQYBCABKAkSGAoEc3RlcBgFIAEoCzIKLm9hYXMuU3RlcBIOCgZzZWNyZXQYBiABKAkSHQoEc2VuZBgHIAEoCzIPLm9wcmMuTGF0ZXJDYWxsEicKBm90aGVycxgIIAMoCzIXLm9hYXMuUmVjb3JkU3RlcFJlcXVlc3QSGwoHZWFybGllchgJIAEoCzIKLm9hYXMuU3RlcCI4ChJSZWNvcmRTdGVwUmVzcG9uc2USEQoJY2FuY2VsbGVkGAEgASgIEg8KB3JlZnVzZWQYAiADKA0irgEKEExpc3RTdGVwc1JlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYAyABKAkSFQoNaW52b2NhdGlvbl9pZBgEIAEoCRIUCgxhd2FpdF9jYW5jZWwYBSABKAgSEAoIcHJvZ3Jlc3MYBiABKAkSDgoGc2VjcmV0GAcgASgJEhIKCmF3YWl0X25ld3MYCCABKAkiYgoRTGlzdFN0ZXBzUmVzcG9uc2USGQoFc3RlcHMYASADKAsyCi5vYWFzLlN0ZXASEQoJY2FuY2VsbGVkGAIgASgIEg4KBm5vd19tcxgDIAEoBBIPCgdub3RpY2VzGAQgASgNItkBCgtFbWl0UmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgDIAEoCRIVCg1pbnZvY2F0aW9uX2lkGAQgASgJEg4KBnNlY3JldBgFIAEoCRILCgNydW4YBiABKAkSDQoFYmF0Y2gYByABKA0SHAoFaXRlbXMYCCADKAsyDS5vYWFzLkVtaXR0ZWQSDQoFZm5faWQYCSABKAkSIQoGb3RoZXJzGAogAygLMhEub2Fhcy5FbWl0UmVxdWVzdCJSCgdFbWl0dGVkEgwKBGtpbmQYASABKAkSDAoEc3RlcBgCIAEoCRINCgVzY29wZRgDIAEoCRINCgV2YWx1ZRgEIAEoCRINCgV0eXBlcxgFIAEoCSIfCgxFbWl0UmVzcG9uc2USDwoHcmVmdXNlZBgBIAMoDSKlAQoRUmVhZFN0cmVhbVJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYBCABKAkSFQoNaW52b2NhdGlvbl9pZBgFIAEoCRIOCgZjdXJzb3IYBiABKAkSDQoFd2FpdHMYByABKAgSEgoKYXdhaXRzX2VuZBgIIAEoCBINCgVmbl9pZBgJIAEoCSJKChJSZWFkU3RyZWFtUmVzcG9uc2USIQoGZXZlbnRzGAEgAygLMhEub2Fhcy5TdHJlYW1FdmVudBIRCgloYXNfZW5kZWQYAiABKAgiiwEKElJlYWRTdHJlYW1zUmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEg4KBnJlYWRlchgDIAEoCRIOCgZudW1iZXIYBCABKAQSHgoFYWRkZWQYBSADKAsyDy5vYWFzLkFkZGVkUmVhZBIPCgdkcm9wcGVkGAYgAygEIj4KCUFkZGVkUmVhZBIKCgJpZBgBIAEoBBIlCgRyZWFkGAIgASgLMhcub2Fhcy5SZWFkU3RyZWFtUmVxdWVzdCI2ChNSZWFkU3RyZWFtc1Jlc3BvbnNlEh8KBXBhZ2VzGAEgAygLMhAub2Fhcy5TdHJlYW1QYWdlImIKClN0cmVhbVBhZ2USCgoCaWQYASABKAQSIQoGZXZlbnRzGAIgAygLMhEub2Fhcy5TdHJlYW1FdmVudBIRCgloYXNfZW5kZWQYAyABKAgSEgoKaXNfcmVmdXNlZBgEIAEoCCI5CgtTdHJlYW1FdmVudBIMCgRraW5kGAEgASgJEg4KBmN1cnNvchgCIAEoCRIMCgRkYXRhGAMgASgJMrUBCgVTdGVwcxI/CgpSZWNvcmRTdGVwEhcub2Fhcy5SZWNvcmRTdGVwUmVxdWVzdBoYLm9hYXMuUmVjb3JkU3RlcFJlc3BvbnNlEjwKCUxpc3RTdGVwcxIWLm9hYXMuTGlzdFN0ZXBzUmVxdWVzdBoXLm9hYXMuTGlzdFN0ZXBzUmVzcG9uc2USLQoERW1pdBIRLm9hYXMuRW1pdFJlcXVlc3QaEi5vYWFzLkVtaXRSZXNwb25zZWIGcHJvdG8z", [file_oprc_data]);
 
 /**
  * @generated from message oaas.Step
@@ -447,6 +447,137 @@ export const ReadStreamResponseSchema: GenMessage<ReadStreamResponse> = /*@__PUR
   messageDesc(file_oaas_steps, 9);
 
 /**
+ * METHOD_READ_STREAMS: one poll for all streams that a gateway follows in a partition. The leader
+ * remembers the reads of a reader and advances their cursors, so a poll names only the changes. It
+ * waits until a read has news, for at most STREAM_POLL_MS, or until the reader's next poll arrives.
+ *
+ * @generated from message oaas.ReadStreamsRequest
+ */
+export type ReadStreamsRequest = Message<"oaas.ReadStreamsRequest"> & {
+  /**
+   * @generated from field: string cls_id = 1;
+   */
+  clsId: string;
+
+  /**
+   * @generated from field: uint32 partition_id = 2;
+   */
+  partitionId: number;
+
+  /**
+   * A random name, which the gateway does not use again after a failure.
+   *
+   * @generated from field: string reader = 3;
+   */
+  reader: string;
+
+  /**
+   * Counts the polls of the reader from 1. Any but the next is refused with INVALID_CURSOR.
+   *
+   * @generated from field: uint64 number = 4;
+   */
+  number: bigint;
+
+  /**
+   * @generated from field: repeated oaas.AddedRead added = 5;
+   */
+  added: AddedRead[];
+
+  /**
+   * The ids of the reads that have ended.
+   *
+   * @generated from field: repeated uint64 dropped = 6;
+   */
+  dropped: bigint[];
+};
+
+/**
+ * Describes the message oaas.ReadStreamsRequest.
+ * Use `create(ReadStreamsRequestSchema)` to create a new message.
+ */
+export const ReadStreamsRequestSchema: GenMessage<ReadStreamsRequest> = /*@__PURE__*/
+  messageDesc(file_oaas_steps, 10);
+
+/**
+ * @generated from message oaas.AddedRead
+ */
+export type AddedRead = Message<"oaas.AddedRead"> & {
+  /**
+   * Unique within the reader.
+   *
+   * @generated from field: uint64 id = 1;
+   */
+  id: bigint;
+
+  /**
+   * Its class and partition are those of the poll, and it always waits.
+   *
+   * @generated from field: oaas.ReadStreamRequest read = 2;
+   */
+  read?: ReadStreamRequest | undefined;
+};
+
+/**
+ * Describes the message oaas.AddedRead.
+ * Use `create(AddedReadSchema)` to create a new message.
+ */
+export const AddedReadSchema: GenMessage<AddedRead> = /*@__PURE__*/
+  messageDesc(file_oaas_steps, 11);
+
+/**
+ * @generated from message oaas.ReadStreamsResponse
+ */
+export type ReadStreamsResponse = Message<"oaas.ReadStreamsResponse"> & {
+  /**
+   * @generated from field: repeated oaas.StreamPage pages = 1;
+   */
+  pages: StreamPage[];
+};
+
+/**
+ * Describes the message oaas.ReadStreamsResponse.
+ * Use `create(ReadStreamsResponseSchema)` to create a new message.
+ */
+export const ReadStreamsResponseSchema: GenMessage<ReadStreamsResponse> = /*@__PURE__*/
+  messageDesc(file_oaas_steps, 12);
+
+/**
+ * The news of one read.
+ *
+ * @generated from message oaas.StreamPage
+ */
+export type StreamPage = Message<"oaas.StreamPage"> & {
+  /**
+   * @generated from field: uint64 id = 1;
+   */
+  id: bigint;
+
+  /**
+   * @generated from field: repeated oaas.StreamEvent events = 2;
+   */
+  events: StreamEvent[];
+
+  /**
+   * @generated from field: bool has_ended = 3;
+   */
+  hasEnded: boolean;
+
+  /**
+   * The leader has dropped the read. METHOD_READ_STREAM reports the reason, or finds the new owner.
+   *
+   * @generated from field: bool is_refused = 4;
+   */
+  isRefused: boolean;
+};
+
+/**
+ * Describes the message oaas.StreamPage.
+ * Use `create(StreamPageSchema)` to create a new message.
+ */
+export const StreamPageSchema: GenMessage<StreamPage> = /*@__PURE__*/
+  messageDesc(file_oaas_steps, 13);
+
+/**
  * @generated from message oaas.StreamEvent
  */
 export type StreamEvent = Message<"oaas.StreamEvent"> & {
@@ -477,7 +608,7 @@ export type StreamEvent = Message<"oaas.StreamEvent"> & {
  * Use `create(StreamEventSchema)` to create a new message.
  */
 export const StreamEventSchema: GenMessage<StreamEvent> = /*@__PURE__*/
-  messageDesc(file_oaas_steps, 10);
+  messageDesc(file_oaas_steps, 14);
 
 /**
  * @generated from service oaas.Steps

@@ -44,6 +44,8 @@ export interface ClusterOptions {
   readonly programs: Programs;
   readonly kept: Kept;
   readonly state: KeptState;
+  /** For members of an older release. Default: the newest format. */
+  readonly callFormat?: number;
   /** The timeout of each wait. */
   readonly deadlineMs: number;
   /** Ends the run. It is called if a process ends by itself or a call fails for good. */
@@ -253,7 +255,7 @@ export class Cluster {
       shardType,
       partitions,
       replicas: shardType === "Raft" ? ORDINALS.length : 1,
-      callFormat: CALL_FORMAT,
+      callFormat: this.#options.callFormat ?? CALL_FORMAT,
       resolvedClassJson: JSON.stringify({ consistency: "Strong", indexes }),
       options: {},
       functions: routedFunctions({ collection: COLLECTION, routes, resolvedClass }),

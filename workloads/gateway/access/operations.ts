@@ -58,6 +58,7 @@ export const METHOD_RULES: Readonly<Record<Method, RuleName>> = {
   [Method.LIST_STEPS]: "never",
   [Method.EMIT]: "never",
   [Method.READ_STREAM]: "never",
+  [Method.READ_STREAMS]: "never",
 };
 
 /** The operation of a route or gRPC method. The gateway answers `public` ones itself. */

@@ -6,7 +6,7 @@ import { NO_CALL_HEADERS } from "#workloads/core/grid/call-metadata/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import { GrpcCode, withFunction, type CallFault } from "#workloads/core/net/rest/index.ts";
 import type { StreamCall, StreamClient, WireReply } from "#workloads/platform/stream/index.ts";
-import { failedReply } from "#workloads/platform/stream/index.ts";
+import { failedReply, LONG_POLLS } from "#workloads/platform/stream/index.ts";
 
 import { Guard, type Admission } from "../access/guard.ts";
 import { isInvocation } from "../access/operations.ts";
@@ -163,8 +163,7 @@ export class Dispatcher implements Caller {
       onReply(failedReply(0, GrpcCode.unavailable, "INVALID_LINK", link));
       return () => undefined;
     }
-    const isPoll = call.method === Method.AWAIT_VERSION || call.method === Method.READ_STREAM;
-    if (isPoll) return this.#poll(link, call, onReply);
+    if (LONG_POLLS.has(call.method)) return this.#poll(link, call, onReply);
     if (link.inflight - (this.#polls.get(link) ?? 0) >= MEMBER_CALLS_MAX) {
       const message = "too many calls of this member are in flight";
       onReply(failedReply(0, GrpcCode.resourceExhausted, "OVERLOADED", message));

@@ -145,6 +145,7 @@ const OWN_METHODS: ReadonlySet<number> = new Set([
   Method.OPEN_SESSION,
   Method.AWAIT_VERSION,
   Method.READ_STREAM,
+  Method.READ_STREAMS,
   Method.ASK_LEADER,
 ]);
 /** The stored calls of a disabled class can still be inspected and cancelled. */
@@ -270,6 +271,7 @@ function resolveOwner(
   if (subject.method === Method.OPEN_SESSION || (isQuestion && subject.object === "")) {
     return destination(route, given ?? 0, given, fn);
   }
+  if (subject.method === Method.READ_STREAMS) return destination(route, given ?? 0, given, fn);
   if (subject.method === Method.LIST_OBJECTS) {
     if (given !== undefined) return destination(route, given, given, undefined);
     // Any member can merge the partitions, in an order that does not change when slots move.

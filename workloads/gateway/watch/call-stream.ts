@@ -2,18 +2,24 @@
 //
 // The call is an ordinary keyed call, and a long poll beside it collects the chunks from the
 // leader. If the call outlasts its request, as a workflow does, the poll also waits for its end,
-// and the call is then repeated to get the stored result. The next poll starts only when the client
-// has taken the last events, so the gateway buffers at most one page.
+// and the call is then repeated to get the stored result. A page is taken only when the client has
+// read the last one, so the gateway buffers at most one.
+//
+// The stream takes part in its partition's shared poll. It polls alone for its last chunks and
+// whenever the shared poll cannot serve it, so only its own poll has to handle faults.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage, type CancelTimer } from "#api/base/index.ts";
-import type { ReadStreamResponse } from "#api/gen/oaas-steps_pb.ts";
 import { ReadStreamRequestSchema, ReadStreamResponseSchema } from "#api/gen/oaas-steps_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { STREAM_POLL_MS } from "#api/workload/oaas/calls/streams.ts";
-import { LOST_STREAM, type StreamEvent } from "#workloads/core/grid/streams/index.ts";
+import {
+  LOST_STREAM,
+  type StreamEvent,
+  type StreamPage,
+} from "#workloads/core/grid/streams/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { restFault, restFromCall, resultHeaders } from "#workloads/core/net/rest/index.ts";
 import { scopedKey } from "#workloads/platform/hash/index.ts";
@@ -33,12 +39,15 @@ import {
   resultDataOf,
 } from "./outcomes.ts";
 import type { Failure, WatchClient, WatchHost } from "./parts.ts";
+import type { SharedPolls } from "./shared-polls.ts";
 import { HEARTBEAT_MS, RECHECK_MS, UNREAD_MS_MAX } from "./watcher.ts";
 
 const POLL_AGAIN_MS = 250;
 /** The time in which the last chunks must come, before the result is sent without them. */
 const LAST_POLL_MS = 2_000;
 const CURSOR = /^[\w.]{0,64}$/;
+
+type Page = Pick<StreamPage, "events" | "hasEnded">;
 
 /** A request for the stream of a call. */
 export interface StreamRequest {
@@ -50,9 +59,14 @@ export interface StreamRequest {
   readonly cursor: string;
 }
 
+/** The dependencies of a stream. */
+export interface StreamHost extends WatchHost {
+  readonly shared: SharedPolls;
+}
+
 /** One stream, from its request to its last event. */
 export class CallStream {
-  readonly #host: WatchHost;
+  readonly #host: StreamHost;
   readonly #client: WatchClient;
   readonly #request: StreamRequest;
   readonly #onEnded: () => void;
@@ -72,10 +86,13 @@ export class CallStream {
   /** When the permission is checked again; Infinity while a check is running. */
   #checkAtMs: number;
   #cancelCall: CancelTimer | undefined;
-  /** Cancels the poll or the pause before it. Undefined while the client is busy. */
+  /**
+   * Leaves the shared poll, or cancels the own one or the pause before it. Undefined while the
+   * stream waits for a busy client.
+   */
   #cancelPoll: CancelTimer | undefined;
 
-  constructor(host: WatchHost, client: WatchClient, request: StreamRequest, onEnded: () => void) {
+  constructor(host: StreamHost, client: WatchClient, request: StreamRequest, onEnded: () => void) {
     this.#host = host;
     this.#client = client;
     this.#request = request;
@@ -134,7 +151,7 @@ export class CallStream {
     this.#poll();
   }
 
-  #poll(): void {
+  #poll(mayShare = true): void {
     this.#cancelPoll = undefined;
     if (this.#state === "ended" || this.#stream?.isBusy === true) return;
     const { call, key } = this.#request;
@@ -150,20 +167,40 @@ export class CallStream {
       waits,
       awaitsEnd: this.#state === "stored",
     });
+    const method = Method.READ_STREAM;
+    const subject = { method, cls, namespace, partition, zeroIsNone: false, object, fn: "" };
+    if (waits && mayShare) {
+      this.#cancelPoll = this.#host.shared.join(subject, message, {
+        page: (page) => this.#guarded(() => this.#onSharedPage(page)),
+        pollAlone: () => this.#poll(false),
+      });
+      if (this.#cancelPoll !== undefined) return;
+    }
     const request = toBinary(ReadStreamRequestSchema, message);
     const timeoutMs = waits ? 2 * STREAM_POLL_MS : LAST_POLL_MS;
-    const place = { cls, namespace, partition, zeroIsNone: false, object, fn: "" };
     const sink = this.#sinkOf((bytes) => this.#onPage(fromBinary(ReadStreamResponseSchema, bytes)));
     const fail = (fault: CallFault): void => this.#onPollFailed(fault);
     const cancel = this.#host.calls.callForItself(
-      { ...place, method: Method.READ_STREAM, request, timeoutMs },
+      { ...subject, request, timeoutMs },
       { reply: sink.reply, fail },
     );
     // After a synchronous failure, the pause before the next poll is already set.
     this.#cancelPoll ??= cancel;
   }
 
-  #onPage({ events, hasEnded }: ReadStreamResponse): void {
+  /** A busy client's page is dropped. The stream joins again when the client has drained. */
+  #onSharedPage(page: Page): void {
+    const isBusy = this.#stream?.isBusy === true;
+    if (!isBusy && page.events.length > 0) {
+      this.#send(page.events);
+      return;
+    }
+    this.#cancelPoll?.();
+    this.#cancelPoll = undefined;
+    if (!isBusy) this.#onPage(page);
+  }
+
+  #onPage({ events, hasEnded }: Page): void {
     const state = this.#state;
     if (events.length > 0) this.#send(events);
     else if (typeof state !== "string") this.#finish(state);
@@ -210,15 +247,17 @@ export class CallStream {
 
   /** Returns a sink that ends the stream if the call fails or its answer cannot be read. */
   #sinkOf(use: (bytes: Uint8Array) => void): { [Name in keyof CallSink]: CallSink[Name] } {
-    const reply = (bytes: Uint8Array): void => {
-      try {
-        use(bytes);
-      } catch (cause: unknown) {
-        const message = `the answer cannot be streamed: ${errorMessage(cause)}`;
-        this.#fail(failureOf(restFault(502, "DECODE_ERROR", message)));
-      }
-    };
+    const reply = (bytes: Uint8Array): void => this.#guarded(() => use(bytes));
     return { reply, fail: (fault) => this.#fail(failureOf(restFromCall(fault))) };
+  }
+
+  #guarded(useAnswer: () => void): void {
+    try {
+      useAnswer();
+    } catch (cause: unknown) {
+      const message = `the answer cannot be streamed: ${errorMessage(cause)}`;
+      this.#fail(failureOf(restFault(502, "DECODE_ERROR", message)));
+    }
   }
 
   #refuse(fault: CallFault): void {

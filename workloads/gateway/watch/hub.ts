@@ -7,11 +7,12 @@ import type { CallFault, RestFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, restFault, restFromCall } from "#workloads/core/net/rest/index.ts";
 
 import type { GatewayCall } from "../calls/call.ts";
-import { CallStream, type StreamRequest } from "./call-stream.ts";
+import { CallStream, type StreamHost, type StreamRequest } from "./call-stream.ts";
 import { failureOf } from "./outcomes.ts";
 import type { WatchClient, WatchHost, WatchRequest } from "./parts.ts";
 import { Query } from "./query.ts";
 import { RunPlaces } from "./run-places.ts";
+import { SharedPolls } from "./shared-polls.ts";
 import { findTarget, isOfVersions } from "./target.ts";
 import { VersionFeed } from "./version-feed.ts";
 import { WatchedObject, type Feed } from "./watched-object.ts";
@@ -55,6 +56,7 @@ interface WatchedClass {
 /** The watches of one gateway, and its streams of calls, which share their limits. */
 export class WatchHub {
   readonly #host: WatchHost;
+  readonly #streamHost: StreamHost;
   readonly #streamsMax: number;
   readonly #seats = new Map<Watcher, Seat>();
   readonly #streams = new Set<CallStream>();
@@ -76,6 +78,7 @@ export class WatchHub {
 
   constructor(host: WatchHost, streamsMax: number) {
     this.#host = host;
+    this.#streamHost = { ...host, shared: new SharedPolls(host) };
     this.#streamsMax = streamsMax;
   }
 
@@ -129,7 +132,7 @@ export class WatchHub {
     // The stream stays with this class, even if another namespace takes over the short address.
     const namespace = destination.namespace || undefined;
     const pinned = { head: { ...request.head, namespace }, call: { ...request.call, namespace } };
-    const stream = new CallStream(this.#host, client, { ...request, ...pinned }, () => {
+    const stream = new CallStream(this.#streamHost, client, { ...request, ...pinned }, () => {
       this.#streams.delete(stream);
       this.#count(holder, -1);
     });

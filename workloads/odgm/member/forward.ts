@@ -99,6 +99,7 @@ const HINTS_MAX = 2;
 const READS: ReadonlySet<Method> = new Set([
   Method.AWAIT_VERSION,
   Method.READ_STREAM,
+  Method.READ_STREAMS,
   Method.READ_CHANGES,
   Method.GET,
   Method.GET_VALUE,

@@ -81,6 +81,7 @@ export const LINK_REQUIREMENTS: Readonly<Record<Method, LinkRequirement>> = {
   [Method.CANCEL]: "certificate",
   [Method.AWAIT_VERSION]: "certificate",
   [Method.READ_STREAM]: "certificate",
+  [Method.READ_STREAMS]: "certificate",
   [Method.ASK_LEADER]: "certificate",
   [Method.OPEN_SESSION]: "certificate",
   [Method.CLOSE_SESSION]: "certificate",

@@ -238,6 +238,7 @@ export class Calls {
       case Method.AWAIT_VERSION:
         return this.#versions.answer(this.#admit(call), respond);
       case Method.READ_STREAM:
+      case Method.READ_STREAMS:
         return this.#streams.answer(this.#admit(call), respond);
       case Method.READ_CHANGES:
         return answerChanges(this.#member, this.#settings, this.#admit(call), respond);

@@ -5,3 +5,4 @@ export { isEmptyListing, replyFailure, StreamClient } from "./client.ts";
 export type { Lane, OnReply, StreamCall, StreamClientOptions } from "./call.ts";
 export { addExchange } from "./server.ts";
 export type { Responder, StreamHandler } from "./server.ts";
+export { LONG_POLLS } from "./long-polls.ts";

@@ -15,6 +15,7 @@ import {
 } from "../grpc/index.ts";
 import type { ReplyDraft, ReplyExtras, WireCall, WireReply } from "./codec.ts";
 import { decodeCalls, encodeReplies, failedReply, newReply, replyBytes } from "./codec.ts";
+import { LONG_POLLS } from "./long-polls.ts";
 import { Outbox } from "./outbox.ts";
 import { Assemblies, piecesOf } from "./pieces.ts";
 
@@ -72,7 +73,7 @@ class RunningCall extends Timed implements Responder {
     super();
     this.#exchange = exchange;
     this.id = id;
-    this.isLongPoll = method === Method.AWAIT_VERSION || method === Method.READ_STREAM;
+    this.isLongPoll = LONG_POLLS.has(method);
     this.bytes = request.byteLength;
     this.endsAtMs = performance.now() + deadlineMs;
   }

@@ -350,6 +350,7 @@ describe("the link", () => {
         "CAPABILITIES",
         "AWAIT_VERSION",
         "READ_STREAM",
+        "READ_STREAMS",
         "ASK_LEADER",
         "OPEN_SESSION",
         "CLOSE_SESSION",

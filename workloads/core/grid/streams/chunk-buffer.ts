@@ -81,6 +81,11 @@ export class ChunkBuffer {
     return page;
   }
 
+  /** Whether a read with this cursor would be empty. */
+  endsAt(cursor: string): boolean {
+    return cursor === (this.#events.get(this.#last)?.cursor ?? "");
+  }
+
   #addChunk(item: EmittedItem, run: string): void {
     const { step, scope, value, types } = item;
     if (this.#scopes.get(scope)?.run !== run) {
@@ -116,6 +121,11 @@ export class ChunkBuffer {
   #cursorOf(number: number): string {
     return `${this.#name}.${number}`;
   }
+}
+
+/** The size of a page, as the limits of buffers and pages count it. */
+export function pageBytes(events: readonly StreamEvent[]): number {
+  return events.reduce((sum, event) => sum + sizeOf(event), 0);
 }
 
 function sizeOf({ data }: StreamEvent): number {

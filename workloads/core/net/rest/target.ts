@@ -63,6 +63,7 @@ const LAYOUTS: Readonly<Record<number, Layout>> = {
   [Method.RECORD_STEP]: { cls: 1, partition: 2, object: 3, objectNumber: NONE, fn: NONE },
   [Method.EMIT]: { cls: 1, partition: 2, object: 3, objectNumber: NONE, fn: NONE },
   [Method.READ_STREAM]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
+  [Method.READ_STREAMS]: { cls: 1, partition: 2, object: NONE, objectNumber: NONE, fn: NONE },
   [Method.READ_CHANGES]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
   [Method.LIST_STEPS]: { cls: 1, partition: 2, object: 3, objectNumber: NONE, fn: NONE },
   [Method.GET_INVOCATION]: { cls: 1, partition: 2, object: 3, objectNumber: NONE, fn: NONE },
