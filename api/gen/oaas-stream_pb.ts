@@ -623,6 +623,78 @@ export const AwaitVersionResponseSchema: GenMessage<AwaitVersionResponse> = /*@_
   messageDesc(file_oaas_stream, 16);
 
 /**
+ * Answered when a durable change has touched the partition's indexes, or shortly before the deadline.
+ *
+ * @generated from message oaas.AwaitIndexesRequest
+ */
+export type AwaitIndexesRequest = Message<"oaas.AwaitIndexesRequest"> & {
+  /**
+   * @generated from field: string cls_id = 1;
+   */
+  clsId: string;
+
+  /**
+   * @generated from field: uint32 partition_id = 2;
+   */
+  partitionId: number;
+
+  /**
+   * Both from the last response. With another journal than the leader's, the answer is `all`.
+   *
+   * @generated from field: string journal = 3;
+   */
+  journal: string;
+
+  /**
+   * @generated from field: uint64 mark = 4;
+   */
+  mark: bigint;
+};
+
+/**
+ * Describes the message oaas.AwaitIndexesRequest.
+ * Use `create(AwaitIndexesRequestSchema)` to create a new message.
+ */
+export const AwaitIndexesRequestSchema: GenMessage<AwaitIndexesRequest> = /*@__PURE__*/
+  messageDesc(file_oaas_stream, 17);
+
+/**
+ * @generated from message oaas.AwaitIndexesResponse
+ */
+export type AwaitIndexesResponse = Message<"oaas.AwaitIndexesResponse"> & {
+  /**
+   * @generated from field: string journal = 1;
+   */
+  journal: string;
+
+  /**
+   * @generated from field: uint64 mark = 2;
+   */
+  mark: bigint;
+
+  /**
+   * The keys of the queries that may have other results (workloads/core/grid/indexes/change-keys.ts).
+   *
+   * @generated from field: repeated fixed32 keys = 3;
+   */
+  keys: number[];
+
+  /**
+   * Any query may have other results.
+   *
+   * @generated from field: bool all = 4;
+   */
+  all: boolean;
+};
+
+/**
+ * Describes the message oaas.AwaitIndexesResponse.
+ * Use `create(AwaitIndexesResponseSchema)` to create a new message.
+ */
+export const AwaitIndexesResponseSchema: GenMessage<AwaitIndexesResponse> = /*@__PURE__*/
+  messageDesc(file_oaas_stream, 18);
+
+/**
  * @generated from message oaas.SessionRequest
  */
 export type SessionRequest = Message<"oaas.SessionRequest"> & {
@@ -649,7 +721,7 @@ export type SessionRequest = Message<"oaas.SessionRequest"> & {
  * Use `create(SessionRequestSchema)` to create a new message.
  */
 export const SessionRequestSchema: GenMessage<SessionRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 17);
+  messageDesc(file_oaas_stream, 19);
 
 /**
  * What one replica of a partition says to another.
@@ -692,7 +764,7 @@ export type GroupMessage = Message<"oaas.GroupMessage"> & {
  * Use `create(GroupMessageSchema)` to create a new message.
  */
 export const GroupMessageSchema: GenMessage<GroupMessage> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 18);
+  messageDesc(file_oaas_stream, 20);
 
 /**
  * @generated from message oaas.ReplyBatch
@@ -709,7 +781,7 @@ export type ReplyBatch = Message<"oaas.ReplyBatch"> & {
  * Use `create(ReplyBatchSchema)` to create a new message.
  */
 export const ReplyBatchSchema: GenMessage<ReplyBatch> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 19);
+  messageDesc(file_oaas_stream, 21);
 
 /**
  * @generated from message oaas.Reply
@@ -806,7 +878,7 @@ export type Reply = Message<"oaas.Reply"> & {
  * Use `create(ReplySchema)` to create a new message.
  */
 export const ReplySchema: GenMessage<Reply> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 20);
+  messageDesc(file_oaas_stream, 22);
 
 /**
  * The facts about a failure that programs act on, beyond its reason. They also travel in the gRPC
@@ -912,7 +984,7 @@ export type FailureDetails = Message<"oaas.FailureDetails"> & {
  * Use `create(FailureDetailsSchema)` to create a new message.
  */
 export const FailureDetailsSchema: GenMessage<FailureDetails> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 21);
+  messageDesc(file_oaas_stream, 23);
 
 /**
  * What a runner knows about the loss of its process. Source: docs/design/bad-calls.md.
@@ -966,7 +1038,7 @@ export type Crash = Message<"oaas.Crash"> & {
  * Use `create(CrashSchema)` to create a new message.
  */
 export const CrashSchema: GenMessage<Crash> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 22);
+  messageDesc(file_oaas_stream, 24);
 
 /**
  * @generated from enum oaas.Crash.Cause
@@ -1006,7 +1078,7 @@ export type Crash_Cause = (typeof Crash_Cause)[keyof typeof Crash_Cause] | Unkno
  * Describes the enum oaas.Crash.Cause.
  */
 export const Crash_CauseSchema: GenEnum<Crash_Cause> = /*@__PURE__*/
-  enumDesc(file_oaas_stream, 22, 0);
+  enumDesc(file_oaas_stream, 24, 0);
 
 /**
  * The fields are those of Conflict in workloads/core/grid/turns/conflict.ts.
@@ -1040,7 +1112,7 @@ export type LockConflict = Message<"oaas.LockConflict"> & {
  * Use `create(LockConflictSchema)` to create a new message.
  */
 export const LockConflictSchema: GenMessage<LockConflict> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 23);
+  messageDesc(file_oaas_stream, 25);
 
 /**
  * @generated from message oaas.LockConflict.Release
@@ -1062,7 +1134,7 @@ export type LockConflict_Release = Message<"oaas.LockConflict.Release"> & {
  * Use `create(LockConflict_ReleaseSchema)` to create a new message.
  */
 export const LockConflict_ReleaseSchema: GenMessage<LockConflict_Release> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 23, 0);
+  messageDesc(file_oaas_stream, 25, 0);
 
 /**
  * @generated from message oaas.LeaderHint
@@ -1088,7 +1160,7 @@ export type LeaderHint = Message<"oaas.LeaderHint"> & {
  * Use `create(LeaderHintSchema)` to create a new message.
  */
 export const LeaderHintSchema: GenMessage<LeaderHint> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 24);
+  messageDesc(file_oaas_stream, 26);
 
 /**
  * @generated from enum oaas.Consistency

@@ -99,8 +99,8 @@ function serve(method: string, path: string, isRefusing: boolean): readonly stri
 describe("REST", () => {
   const requests = restRequests();
 
-  it("the search finds the 46 routes under both bases, and the three of health", () => {
-    expect(requests).toHaveLength(2 * 46 + 3);
+  it("the search finds the 47 routes under both bases, and the three of health", () => {
+    expect(requests).toHaveLength(2 * 47 + 3);
   });
 
   it.each(requests)("%s %s", (method, path) => {

@@ -45,6 +45,7 @@ export const METHOD_RULES: Readonly<Record<Method, RuleName>> = {
   [Method.UNSPECIFIED]: "never",
   [Method.CANCEL]: "never",
   [Method.GROUP]: "never",
+  [Method.AWAIT_INDEXES]: "never",
   [Method.AWAIT_VERSION]: "never",
   [Method.CONDITIONAL_BATCH]: "never",
   [Method.READ_CHANGES]: "never",
@@ -93,6 +94,7 @@ const REST_OPERATIONS: Readonly<
   "interrupt-own": { post: Method.INTERRUPT_OWN_CALL },
   changes: { get: Method.GET },
   stream: { post: Method.INVOKE_OBJ },
+  "watch-class": { post: Method.INVOKE_FN },
   watch: { post: Method.INVOKE_OBJ },
 };
 

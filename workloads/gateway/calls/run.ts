@@ -60,6 +60,7 @@ const READS: ReadonlySet<number> = new Set([
 const REPEATABLE: ReadonlySet<number> = new Set([
   ...READS,
   Method.OPEN_SESSION,
+  Method.AWAIT_INDEXES,
   Method.AWAIT_VERSION,
   Method.READ_STREAM,
   Method.ASK_LEADER,

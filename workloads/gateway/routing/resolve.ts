@@ -143,6 +143,7 @@ export function resolveStandalone(
  */
 const OWN_METHODS: ReadonlySet<number> = new Set([
   Method.OPEN_SESSION,
+  Method.AWAIT_INDEXES,
   Method.AWAIT_VERSION,
   Method.READ_STREAM,
   Method.READ_STREAMS,
@@ -268,7 +269,9 @@ function resolveOwner(
   if (invocation === undefined && subject.method === Method.INVOKE_FN) {
     return destination(route, given ?? 0, given, fn);
   }
-  if (subject.method === Method.OPEN_SESSION || (isQuestion && subject.object === "")) {
+  const isOfPartition =
+    subject.method === Method.OPEN_SESSION || subject.method === Method.AWAIT_INDEXES;
+  if (isOfPartition || (isQuestion && subject.object === "")) {
     return destination(route, given ?? 0, given, fn);
   }
   if (subject.method === Method.READ_STREAMS) return destination(route, given ?? 0, given, fn);

@@ -53,7 +53,7 @@ import { serveFile } from "./rest-files.ts";
 import { serveHttp } from "./rest-http.ts";
 import { objectIdsAt, withCheckedId } from "./rest-ids.ts";
 import { serveInvoke, serveResult } from "./rest-invocations.ts";
-import { serveChanges, serveStream, serveWatch } from "./rest-watches.ts";
+import { serveStream, serveWatch } from "./rest-watches.ts";
 import { isQuery, serveQuery } from "./rest-queries.ts";
 import { headerOf, reader, type ApiRoute, type RestCall } from "./rest.ts";
 
@@ -116,11 +116,10 @@ function serveAdmitted(call: RestCall, route: ApiRoute): void {
     case "stream":
       serveStream(call, route);
       return;
+    case "watch-class":
     case "watch":
-      serveWatch(call, route);
-      return;
     case "changes":
-      serveChanges(call, route);
+      serveWatch(call, route);
       return;
     case "calls":
       serveCallList(call, route);

@@ -42,6 +42,7 @@ const BASES: Readonly<Record<RestRoute["kind"], string>> = {
   "interrupt-call": BASE,
   "interrupt-own": BASE,
   watch: BASE,
+  "watch-class": BASE,
   stream: BASE,
   "http-class": BASE,
   "http-object": BASE,

@@ -3,7 +3,7 @@
 import { randomUUID } from "node:crypto";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
+import { InvocationRequestSchema, ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 import { NO_CALL_HEADERS } from "#workloads/core/grid/call-metadata/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
@@ -14,7 +14,7 @@ import type { WatchClient } from "../watch/parts.ts";
 import { answerInvocation } from "./rest-invocations.ts";
 import { headerOf, type ApiRoute, type RestCall } from "./rest.ts";
 
-type Watch = Extract<ApiRoute, { readonly kind: "watch" }>;
+type Watch = Extract<ApiRoute, { readonly kind: "watch" | "watch-class" }>;
 type Stream = Extract<ApiRoute, { readonly kind: "stream" }>;
 type Changes = Extract<ApiRoute, { readonly kind: "changes" }>;
 
@@ -27,18 +27,25 @@ const STREAM_HEADERS: Readonly<Record<string, string>> = {
   "x-accel-buffering": "no",
 };
 
-/** Streams the results of a readonly method. */
-export function serveWatch(call: RestCall, route: Watch): void {
+/** Streams the results of a readonly method, or the versions of an object. */
+export function serveWatch(call: RestCall, route: Watch | Changes): void {
+  if (route.kind === "changes") {
+    open(call, route, new Uint8Array(0));
+    return;
+  }
   call.withTypedBody((given) => {
     const kept = Object.entries(given.options).filter(([name]) => !DROPPED_OPTIONS.has(name));
-    const request = encoded(ObjectInvocationRequestSchema, {
+    const fields = {
       partitionId: route.scope.partition ?? 0,
       clsId: route.scope.cls,
       fnId: route.fn,
-      objectId: route.object,
       options: { ...Object.fromEntries(kept), [WATCH_OPTION]: "true" },
       payload: given.payload,
-    });
+    };
+    const request =
+      route.kind === "watch-class"
+        ? encoded(InvocationRequestSchema, fields)
+        : encoded(ObjectInvocationRequestSchema, { ...fields, objectId: route.object });
     open(call, route, request);
   });
 }
@@ -77,14 +84,10 @@ export function serveStream(call: RestCall, route: Stream): void {
   });
 }
 
-/** Streams the versions of an object. */
-export function serveChanges(call: RestCall, route: Changes): void {
-  open(call, route, new Uint8Array(0));
-}
-
 function open(call: RestCall, route: Watch | Changes, request: Uint8Array): void {
   const { timeoutMs } = call;
-  const watch = { head: call.headOf(route), call: runOf(call, route, request), timeoutMs };
+  const head = call.headOf(route);
+  const watch = { head, call: runOf(call, route, head.method, request), timeoutMs };
   call.exchange.onGone(call.options.watches.open(watch, clientOf(call)));
 }
 
@@ -92,17 +95,18 @@ function open(call: RestCall, route: Watch | Changes, request: Uint8Array): void
 function runOf(
   { pass, headers }: RestCall,
   route: Watch | Changes,
+  method: Method,
   request: Uint8Array,
 ): GatewayCall {
   const { cls, namespace, partition } = route.scope;
   return {
-    method: route.kind === "watch" ? Method.INVOKE_OBJ : Method.GET,
+    method,
     cls,
     namespace,
     partition,
     zeroIsNone: false,
     object: route.object,
-    fn: route.kind === "watch" ? route.fn : "",
+    fn: "fn" in route ? route.fn : "",
     request,
     timeoutMs: undefined,
     headers: { ...NO_CALL_HEADERS, caller: headers?.caller },

@@ -87,6 +87,7 @@ const NO_HEADERS: Headers = {};
 const BODY_BYTES_MAX: Readonly<Partial<Record<RestRoute["kind"], number>>> = {
   // The gateway keeps the body of a watch for as long as the stream is open.
   watch: 16 * 1024,
+  "watch-class": 16 * 1024,
   "http-class": HTTP_BODY_BYTES_MAX.request,
   "http-object": HTTP_BODY_BYTES_MAX.request,
 };

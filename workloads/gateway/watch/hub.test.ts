@@ -287,7 +287,6 @@ describe("a slow client", () => {
 describe("a watch is refused", () => {
   it.each([
     ["a method that writes", { functions: [{ ...READONLY, immutable: false }] }, 400],
-    ["a stateless method", { functions: [{ ...READONLY, stateless: true }] }, 400],
     ["a durable method", { functions: [{ ...READONLY, durable: true }] }, 400],
     ["an unknown method", { functions: [] }, 404],
     ["a Private method", { functions: [{ ...READONLY, access: AccessModifier.PRIVATE }] }, 403],

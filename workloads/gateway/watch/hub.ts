@@ -8,6 +8,7 @@ import { GrpcCode, restFault, restFromCall } from "#workloads/core/net/rest/inde
 
 import type { GatewayCall } from "../calls/call.ts";
 import { CallStream, type StreamHost, type StreamRequest } from "./call-stream.ts";
+import { LiveQueries } from "./live-queries.ts";
 import { failureOf } from "./outcomes.ts";
 import type { WatchClient, WatchHost, WatchRequest } from "./parts.ts";
 import { Query } from "./query.ts";
@@ -15,7 +16,7 @@ import { RunPlaces } from "./run-places.ts";
 import { SharedPolls } from "./shared-polls.ts";
 import { findTarget, isOfVersions } from "./target.ts";
 import { VersionFeed } from "./version-feed.ts";
-import { WatchedObject, type Feed } from "./watched-object.ts";
+import { statelessSource, WatchedObject, type Feed, type FeedSource } from "./watched-object.ts";
 import { Watcher, type WatcherOwner } from "./watcher.ts";
 
 /** Timeouts and changes of the routing table are noticed within this time. */
@@ -39,7 +40,7 @@ const SHUTTING_DOWN: CallFault = {
 interface Seat {
   readonly classKey: string;
   readonly objectKey: string;
-  readonly object: WatchedObject;
+  readonly object: FeedSource;
   readonly feedKey: string;
   readonly feed: Feed;
   readonly identity: string;
@@ -61,7 +62,8 @@ export class WatchHub {
   readonly #seats = new Map<Watcher, Seat>();
   readonly #streams = new Set<CallStream>();
   readonly #classes = new Map<string, WatchedClass>();
-  readonly #objects = new Map<string, WatchedObject>();
+  readonly #objects = new Map<string, FeedSource>();
+  readonly #live: LiveQueries;
   /** The number of watches of each holder. */
   readonly #held = new Map<string, number>();
   /** Set while a tick is scheduled, which is whenever there are watchers. */
@@ -80,6 +82,7 @@ export class WatchHub {
     this.#host = host;
     this.#streamHost = { ...host, shared: new SharedPolls(host) };
     this.#streamsMax = streamsMax;
+    this.#live = new LiveQueries(host);
   }
 
   /** Watches and streams of calls, including those that wait for their first event. */
@@ -172,15 +175,17 @@ export class WatchHub {
     };
     this.#classes.set(classKey, cls);
     cls.watchers += 1;
-    const objectKey = JSON.stringify([call.namespace, call.cls, call.partition, call.object]);
-    const object = this.#objects.get(objectKey) ?? new WatchedObject(this.#host, call);
+    const objectKey = objectKeyOf(watcher);
+    const object =
+      this.#objects.get(objectKey) ??
+      (isStateless(watcher) ? statelessSource() : new WatchedObject(this.#host, call));
     this.#objects.set(objectKey, object);
     const feedKey = feedKeyOf(call);
     const feed =
       object.feeds.get(feedKey) ??
       (isOfVersions(call)
         ? new VersionFeed(this.#host, object)
-        : new Query(this.#host, object, cls.places));
+        : new Query(this.#host, object, cls.places, this.#live));
     object.feeds.set(feedKey, feed);
     const identity = identityOf(call);
     this.#seats.set(watcher, { classKey, objectKey, object, feedKey, feed, identity, holder });
@@ -201,11 +206,13 @@ export class WatchHub {
 
   /**
    * When a class gains or loses its rules, its callers get other identities, so the watcher is
-   * regrouped.
+   * regrouped. So it is when a deploy changes whether its method is stateless.
    */
   #reseat(watcher: Watcher): void {
     const seat = this.#seats.get(watcher);
-    if (seat === undefined || seat.identity === identityOf(watcher.call)) return;
+    if (seat === undefined) return;
+    if (seat.identity === identityOf(watcher.call) && seat.objectKey === objectKeyOf(watcher))
+      return;
     this.#unseat(watcher, seat);
     this.#seat(watcher, seat.holder);
   }
@@ -231,9 +238,21 @@ export class WatchHub {
       const nowMs = this.#host.clock.monotonicMs();
       for (const watcher of this.#seats.keys()) watcher.tick(nowMs);
       for (const stream of this.#streams) stream.tick(nowMs);
+      this.#live.tick();
       this.#scheduleTick();
     });
   }
+}
+
+function isStateless({ target }: Watcher): boolean {
+  return target.fn?.stateless === true;
+}
+
+function objectKeyOf(watcher: Watcher): string {
+  const { namespace, cls, partition, object } = watcher.call;
+  return JSON.stringify(
+    isStateless(watcher) ? [namespace, cls] : [namespace, cls, partition, object],
+  );
 }
 
 function feedKeyOf(call: GatewayCall): string {

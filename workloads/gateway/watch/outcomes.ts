@@ -8,7 +8,13 @@ import { errorMessage, utf8Decode } from "#api/base/index.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
-import { READ_VERSION_HEADER, SHAREABLE_HEADER } from "#api/workload/oaas/calls/watch.ts";
+import {
+  parseQueried,
+  QUERIES_HEADER,
+  READ_VERSION_HEADER,
+  SHAREABLE_HEADER,
+  type QueriedClass,
+} from "#api/workload/oaas/calls/watch.ts";
 import type { CallFault, RestFault } from "#workloads/core/net/rest/index.ts";
 import {
   outcomeOfFault,
@@ -18,6 +24,7 @@ import {
 } from "#workloads/core/net/rest/index.ts";
 
 import type { Failure } from "./parts.ts";
+import type { WatchTarget } from "./target.ts";
 
 /** A result of the method. All streams that get it share the bytes of its event. */
 export interface Result {
@@ -35,6 +42,8 @@ export interface RunOutcome {
   readonly isShareable: boolean;
   /** True if the failure may be transient, in which case open streams stay open. */
   readonly isPassing: boolean;
+  /** The queries on which a result depends. An older runner does not report them. */
+  readonly queried?: readonly QueriedClass[] | "unreported";
 }
 
 /** A comment of the event stream, which keeps proxies from closing an idle stream. */
@@ -81,9 +90,9 @@ export function outcomeOfFailedRun(fault: CallFault): RunOutcome {
 }
 
 /** The outcome of a run that the method answered with this oprc.InvocationResponse. */
-export function outcomeOfAnsweredRun(bytes: Uint8Array): RunOutcome {
+export function outcomeOfAnsweredRun(bytes: Uint8Array, target: WatchTarget): RunOutcome {
   try {
-    return outcomeOf(fromBinary(InvocationResponseSchema, bytes));
+    return outcomeOf(fromBinary(InvocationResponseSchema, bytes), target);
   } catch (cause: unknown) {
     const message = `the result cannot be read: ${errorMessage(cause)}`;
     return failedRun(restFault(502, "DECODE_ERROR", message));
@@ -101,20 +110,36 @@ function failedRun(fault: RestFault): RunOutcome {
   return { answer: failureOf(fault), version: undefined, isShareable: false, isPassing: false };
 }
 
-function outcomeOf(response: InvocationResponse): RunOutcome {
+function outcomeOf(response: InvocationResponse, { route, fn }: WatchTarget): RunOutcome {
   const { headers } = response;
   const said = headers[READ_VERSION_HEADER] ?? "";
   const version = /^\d{1,15}$/.test(said) ? Number(said) : undefined;
   const run = { version, isShareable: headers[SHAREABLE_HEADER] === "true", isPassing: false };
   if (response.status !== ResponseStatus.OKAY)
     return { ...run, answer: failureOfResponse(response) };
+  if (version === undefined && fn?.stateless === true && route.codeRevision !== "") {
+    const message = "a stateless method cannot be watched until the pods of its class are upgraded";
+    return { ...failedRun(restFault(503, "SHARD_NOT_READY", message)), isPassing: true };
+  }
   if (version === undefined) {
     const message = "the function does not report what it has read: only methods of classes do";
     return failedRun(restFault(501, "UNSUPPORTED", message));
   }
   const data = resultDataOf(response);
   const event = Buffer.from(`event: result\nid: ${version}\ndata: ${data}\n\n`);
-  return { ...run, answer: { kind: "result", event, digest: hash("sha256", data, "base64") } };
+  const answer: Result = { kind: "result", event, digest: hash("sha256", data, "base64") };
+  return { ...run, answer, queried: queriedOf(headers[QUERIES_HEADER], run.isShareable) };
+}
+
+/** For an older runner, a run that has queried is not shareable. */
+function queriedOf(
+  header: string | undefined,
+  isShareable: boolean,
+): NonNullable<RunOutcome["queried"]> {
+  if (header === undefined) return isShareable ? [] : "unreported";
+  const queried = parseQueried(header);
+  if (queried === undefined) throw new Error(`its header ${QUERIES_HEADER} is malformed`);
+  return queried;
 }
 
 /** Throws unless the text is JSON, in which line breaks can only be white space. */

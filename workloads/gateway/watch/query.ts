@@ -6,6 +6,7 @@
 // serve all audiences.
 import { backoffMs, type CancelTimer } from "#api/base/index.ts";
 
+import type { LiveQueries, RunStart, Track } from "./live-queries.ts";
 import { outcomeOfAnsweredRun, outcomeOfFailedRun, type RunOutcome } from "./outcomes.ts";
 import type { WatchHost } from "./parts.ts";
 import type { RunPlaces } from "./run-places.ts";
@@ -30,12 +31,16 @@ interface Audience {
   /** Set by `#retry`, and reset when there is a new cause for a run. */
   retryAtMs: number;
   retries: number;
+  /** The newest run with a result for this audience, whose queries are tracked until `stop`. */
+  tracked?: { readonly number: number; readonly stop: () => void };
 }
 
 interface Run {
   readonly number: number;
   readonly audience: Audience;
   readonly leaderVersion: number;
+  readonly namespace: string | undefined;
+  readonly start: RunStart;
   cancel?: () => void;
 }
 
@@ -44,6 +49,7 @@ export class Query implements Feed {
   readonly #host: WatchHost;
   readonly #object: { readonly version: number | undefined };
   readonly #places: RunPlaces;
+  readonly #live: LiveQueries;
   readonly #onTurn = (): void => this.#startRuns();
   readonly #audiences = new Map<string, Audience>();
   /** The audiences that need a run, the longest waiting first. */
@@ -60,9 +66,11 @@ export class Query implements Feed {
     host: WatchHost,
     object: { readonly version: number | undefined },
     places: RunPlaces,
+    live: LiveQueries,
   ) {
     this.#host = host;
     this.#places = places;
+    this.#live = live;
     this.#object = object;
   }
 
@@ -88,6 +96,7 @@ export class Query implements Feed {
     audience?.watchers.delete(watcher);
     if (audience === undefined || audience.watchers.size > 0) return;
     this.#audiences.delete(identity);
+    audience.tracked?.stop();
     this.#due.delete(audience);
     if (!this.isEmpty) return;
     this.#timer?.cancel();
@@ -164,12 +173,19 @@ export class Query implements Feed {
       return;
     }
     this.#runCount += 1;
-    const run: Run = { number: this.#runCount, audience, leaderVersion };
+    const { call, target } = caller;
+    const run: Run = {
+      number: this.#runCount,
+      audience,
+      leaderVersion,
+      namespace: call.namespace,
+      start: this.#live.start(),
+    };
     this.#runs.add(run);
     audience.isRunning = true;
     audience.startedAtMs = this.#startedAtMs = nowMs;
-    run.cancel = this.#host.calls.call(caller.call, {
-      reply: (response) => this.#finish(run, outcomeOfAnsweredRun(response)),
+    run.cancel = this.#host.calls.call(call, {
+      reply: (response) => this.#finish(run, outcomeOfAnsweredRun(response, target)),
       fail: (fault) => this.#finish(run, outcomeOfFailedRun(fault)),
     });
   }
@@ -180,8 +196,27 @@ export class Query implements Feed {
     run.audience.isRunning = false;
     if (!outcome.isPassing) this.#expectsSharing = outcome.isShareable;
     const audiences = outcome.isShareable ? this.#audiences.values() : [run.audience];
-    for (const audience of audiences) this.#deliver(audience, run, outcome);
+    const { queried } = outcome;
+    const track = queried && this.#live.trackerOf(run.namespace, queried, run.start);
+    for (const audience of audiences) {
+      this.#deliver(audience, run, outcome);
+      if (track !== undefined) this.#track(audience, run, track);
+    }
     this.#wakeAt(-Infinity);
+  }
+
+  #track(audience: Audience, { number }: Run, track: Track): void {
+    const before = audience.tracked;
+    if (audience.watchers.size === 0 || number < (before?.number ?? 0)) return;
+    const stop = track({
+      stale: () => this.#want(audience),
+      refused: (fault) => {
+        for (const watcher of [...audience.watchers.keys()]) watcher.refuse(fault);
+      },
+    });
+    audience.tracked = { number, stop };
+    // In this order, a class that both runs have queried keeps its polls.
+    before?.stop();
   }
 
   #deliver(audience: Audience, { number, leaderVersion }: Run, outcome: RunOutcome): void {

@@ -34,15 +34,21 @@ export function findTarget(
   if (route === undefined) {
     return unsupported("a gateway without a routing table serves no watches");
   }
-  if (fn !== undefined && (!fn.immutable || fn.stateless || fn.durable)) {
-    const message = `"${fn.name}" cannot be watched: it is not a readonly method of an object`;
-    const fault = { code: GrpcCode.invalidArgument, reason: "INVALID_REQUEST", message };
-    return { kind: "fault", fault };
+  if (fn !== undefined && (!fn.immutable || fn.durable)) {
+    return invalid(`"${fn.name}" cannot be watched: it is not a readonly method`);
   }
-  if (route.shardType === "Mst") {
+  if (fn?.stateless === false && call.method === Method.INVOKE_FN) {
+    return invalid(`"${fn.name}" is a method of an object: watch objects/ID/watches/${fn.name}`);
+  }
+  if (route.shardType === "Mst" && fn?.stateless !== true) {
     return unsupported(`class "${route.name}" is Mst: its replicas do not agree on versions`);
   }
   return { kind: "target", route, fn };
+}
+
+function invalid(message: string): { readonly kind: "fault"; readonly fault: CallFault } {
+  const fault = { code: GrpcCode.invalidArgument, reason: "INVALID_REQUEST", message };
+  return { kind: "fault", fault };
 }
 
 function unsupported(message: string): { readonly kind: "fault"; readonly fault: CallFault } {

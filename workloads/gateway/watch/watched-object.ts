@@ -18,10 +18,12 @@ import type { Watcher } from "./watcher.ts";
 /** The deadline of a poll. The member answers shortly before it if nothing has changed. */
 export const POLL_MS = 30_000;
 /** The least time between the starts of two polls, which bounds the cost of a busy object. */
-const POLL_SPACING_MS = 50;
-const RETRY = { baseMs: 100, maxMs: 5_000 };
+export const POLL_SPACING_MS = 50;
+/** The backoff after a failed poll. */
+export const POLL_RETRY = { baseMs: 100, maxMs: 5_000 };
 
-const OLD_MEMBER: CallFault = {
+/** Ends a watch whose poll has reached an older release, so that its client tries again. */
+export const OLD_MEMBER: CallFault = {
   code: GrpcCode.unavailable,
   reason: "SHARD_NOT_READY",
   message: "the class cannot be watched until its data pods are upgraded",
@@ -41,6 +43,14 @@ export interface Feed {
   want(watcher: Watcher, identity: string): void;
   /** Signals that the object has changed. */
   wantAll(): void;
+}
+
+/** What feeds are grouped by: an object, or the stateless methods of a class. */
+export type FeedSource = Pick<WatchedObject, "close" | "feeds" | "stamp" | "version">;
+
+/** The source of stateless methods, which read no object. It needs no poll. */
+export function statelessSource(): FeedSource {
+  return { feeds: new Map(), version: 0, stamp: "", close: () => undefined };
 }
 
 /** Polls an object's version, from its construction until `close` is called. */
@@ -120,7 +130,7 @@ export class WatchedObject {
   #failed(fault: CallFault): void {
     this.#host.observer.polled("failed");
     const next = this.#host.calls.options.random ?? Math.random;
-    this.#pollAfter(backoffMs(RETRY, this.#failures, { next }));
+    this.#pollAfter(backoffMs(POLL_RETRY, this.#failures, { next }));
     this.#failures += 1;
     const isOldMember = fault.reason === "UNSUPPORTED";
     const isErased = fault.reason === "ERASED";

@@ -86,6 +86,10 @@ export class Watcher {
     return this.#call;
   }
 
+  get target(): WatchTarget {
+    return this.#target;
+  }
+
   get isOpen(): boolean {
     return this.#stream !== undefined;
   }

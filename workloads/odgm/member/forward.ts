@@ -97,6 +97,7 @@ function leadersOf(collection: ServedCollection): Map<number, bigint> {
 const HINTS_MAX = 2;
 
 const READS: ReadonlySet<Method> = new Set([
+  Method.AWAIT_INDEXES,
   Method.AWAIT_VERSION,
   Method.READ_STREAM,
   Method.READ_STREAMS,

@@ -79,6 +79,7 @@ export const LINK_REQUIREMENTS: Readonly<Record<Method, LinkRequirement>> = {
   [Method.STATS]: "filtered",
   [Method.CAPABILITIES]: "certificate",
   [Method.CANCEL]: "certificate",
+  [Method.AWAIT_INDEXES]: "certificate",
   [Method.AWAIT_VERSION]: "certificate",
   [Method.READ_STREAM]: "certificate",
   [Method.READ_STREAMS]: "certificate",

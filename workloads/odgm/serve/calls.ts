@@ -42,6 +42,7 @@ import { checkNotErased } from "../shards/erasure.ts";
 import { readTables } from "../shards/objects.ts";
 import type { ReadWish, Shard } from "../shards/shard.ts";
 import { CallStreams } from "../watch/call-streams.ts";
+import { IndexPolls } from "../watch/index-polls.ts";
 import { LeaderPolls } from "../watch/leader-polls.ts";
 import { VersionPolls } from "../watch/version-polls.ts";
 import { answerRead, answerWrite, forCaller, type ObjectAccess } from "./answers.ts";
@@ -63,6 +64,8 @@ import { RetryWaits } from "./retry-waits.ts";
 import { answerStaged, stagingToken } from "./staged-data.ts";
 import { answerSteps } from "./steps.ts";
 import { handleTraced } from "./traced-calls.ts";
+
+type WatchMethod = typeof Method.AWAIT_INDEXES | typeof Method.AWAIT_VERSION;
 
 /** Interval at which a waiting call tests whether the check of the member's clock has finished. */
 const CLOCK_WAIT_MS = 20;
@@ -94,7 +97,8 @@ export class Calls {
   readonly #invocations: Invocations;
   readonly #callers: Callers | undefined;
   readonly #polls: LeaderPolls;
-  readonly #versions: VersionPolls;
+  /** The servers of the polls of watches, by their method. */
+  readonly #watches: Readonly<Record<WatchMethod, Pick<VersionPolls, "answer">>>;
   readonly #files: FileHost;
   readonly #draining = new AbortController();
   readonly #inspection: CallInspection;
@@ -130,7 +134,10 @@ export class Calls {
     this.#inspection = new CallInspection(inspected, settings);
     this.census = new CallCensus(inspected);
     this.#polls = new LeaderPolls(member, settings, nodeTime);
-    this.#versions = new VersionPolls(this.#polls, nodeTime);
+    this.#watches = {
+      [Method.AWAIT_INDEXES]: new IndexPolls(this.#polls, nodeTime),
+      [Method.AWAIT_VERSION]: new VersionPolls(this.#polls, nodeTime),
+    };
     this.#streams = new CallStreams(member, settings, nodeTime);
     const secrets = new FileSecrets(settings.fileSecretsDir);
     this.#files = { member, settings, secrets, issuer, callers: parts.callers, read: this.#read };
@@ -235,8 +242,9 @@ export class Calls {
         return this.#withRetries(call, respond, this.#lookUp);
       case Method.ASK_LEADER:
         return this.#withRetries(call, respond, (...one) => this.leaders.answer(...one));
+      case Method.AWAIT_INDEXES:
       case Method.AWAIT_VERSION:
-        return this.#versions.answer(this.#admit(call), respond);
+        return this.#watches[call.method].answer(this.#admit(call), respond);
       case Method.READ_STREAM:
       case Method.READ_STREAMS:
         return this.#streams.answer(this.#admit(call), respond);
@@ -264,8 +272,7 @@ export class Calls {
       case Method.CLOSE_SESSION:
         return this.#session(this.#admit(call), respond);
       case Method.GROUP:
-        answerGroup(this.#member, this.#admit(call), respond);
-        return undefined;
+        return void answerGroup(this.#member, this.#admit(call), respond);
       case Method.MOVE_SLOTS:
         return answerMove(this.#member, this.#admit(call), respond);
       case Method.LIST_DEAD_LETTERS:

@@ -4,7 +4,7 @@ import type {
   ReadDemand,
   SessionMark,
 } from "#workloads/core/grid/call-metadata/index.ts";
-import type { IndexPage, IndexScan } from "#workloads/core/grid/indexes/index.ts";
+import type { IndexListener, IndexPage, IndexScan } from "#workloads/core/grid/indexes/index.ts";
 import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";
 import type {
   Entry,
@@ -119,6 +119,8 @@ export interface ShardIndexes {
   step(wanted: readonly string[], done: () => void, guard: Pick<DamageGuard, "run">): void;
   /** One step of a query; a text in its place says why its index is not ready. */
   scan(scan: IndexScan, page: IndexPage): ObjectPage | string;
+  /** Sets the listener. Queries see its changes once `ShardSlots.whenSettled` calls back. */
+  listen(listener: IndexListener | undefined): void;
 }
 
 /** One page of a listing of entries. */

@@ -65,7 +65,7 @@ export interface LedPoll {
   readonly poll: OpenPoll;
   readonly shard: Shard;
   readonly placement: Placement;
-  /** The id of the object, as it is stored. */
+  /** The id of the object, as it is stored; empty for a poll of the whole partition. */
   readonly id: string;
   /** When the poll must be answered, on the monotonic clock. */
   readonly endsAtMs: number;
@@ -76,7 +76,8 @@ export interface PollHandler {
   readonly target: {
     readonly clsId: string;
     readonly partitionId: number;
-    readonly objectId: string;
+    /** Absent for a poll of the whole partition. */
+    readonly objectId?: string;
   };
   /** Returns true if the leadership needs no new proof. By default, each poll has one. */
   readonly isProven?: (shard: Shard, id: string) => boolean;
@@ -123,8 +124,11 @@ export class LeaderPolls {
     if (collection.spec.shardType === "Mst") {
       throw refuse("UNSUPPORTED", `class ${clsId} is Mst: its replicas do not agree on versions`);
     }
-    const id = checkedId(objectId, collection.objectIds, this.#settings);
-    const owner = collection.ownerOf(collection.partitionOf(id, partitionId));
+    const id =
+      objectId === undefined ? "" : checkedId(objectId, collection.objectIds, this.#settings);
+    const owner = collection.ownerOf(
+      id === "" ? partitionId : collection.partitionOf(id, partitionId),
+    );
     if (owner.kind === "remote") {
       poll.onEnd(forward(member, { call, collection, owner }, poll));
       return;

@@ -40,6 +40,7 @@ interface Address {
 }
 
 const objects = new WeakMap<object, Address>();
+const classes = new WeakMap<object, Address>();
 
 /**
  * Returns a client of a gateway, which opens no connection until the first call. Throws a TypeError
@@ -73,17 +74,22 @@ export function connect(options: ConnectOptions): Client {
       objects.set(remote, address);
       return remote as Remote<T>;
     },
-    class: <T>(cls: string) =>
-      remoteOf({ gateway, cls, path: gateway.classPath(cls) }) as Remote<T>,
+    class: <T>(cls: string) => {
+      const address = { gateway, cls, path: gateway.classPath(cls) };
+      const remote = remoteOf(address);
+      classes.set(remote, address);
+      return remote as Remote<T>;
+    },
   };
 }
 
 /**
- * Returns the readonly methods of an object as streams, which yield the current result and a new
- * one after each change. A slow reader skips results. Leaving the loop closes the connection.
+ * Returns the readonly methods of an object or class as streams, which yield the current result,
+ * and a new one after each change of the object or of what the method has queried. A slow reader
+ * skips results. Leaving the loop closes the connection.
  *
  * A stream reconnects after temporary failures, and throws a {@link CallError} for a final refusal.
- * `watch` throws a TypeError if its argument does not come from `Client.object`.
+ * `watch` throws a TypeError if its argument comes from neither `Client.object` nor `Client.class`.
  *
  * @example
  * ```ts
@@ -95,7 +101,7 @@ export function connect(options: ConnectOptions): Client {
  * ```
  */
 export function watch<R extends object>(object: R): Watched<R> {
-  const { gateway, path } = addressOf(object, "watch");
+  const { gateway, path } = classes.get(object) ?? addressOf(object, "watch");
   return methodsBy((name) => (argument: unknown, options?: WatchOptions) => {
     const request = requestOf(`${path}/watches/${segment(name, "method")}`, name, argument);
     return follow(gateway, request, options?.signal);

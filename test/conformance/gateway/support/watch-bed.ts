@@ -1,5 +1,5 @@
 // A protected class from its source on real programs: a gateway, a runner, and data pods that hold
-// one partition. Callers are the holders of API keys.
+// its partitions. Callers are the holders of API keys.
 import { hash } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { stop as stopEsbuild } from "esbuild";
 
 import { RaftRole } from "#api/gen/oaas-admin_pb.ts";
+import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
 import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { freePorts } from "#test/support/free-ports.ts";
@@ -46,8 +47,19 @@ export default class Room extends OaaSObject {
   }
 }
 `;
-const READONLY = ["total", "large", "mine"];
+const ROOM: WatchedClass = { source: SOURCE, readonly: ["total", "large", "mine"] };
 const RUNNER = join(import.meta.dirname, "../../../../workloads/runner/main.ts");
+
+/** The class of a bed. Its one method that writes is `add`. */
+export interface WatchedClass {
+  readonly source: string;
+  readonly readonly: readonly string[];
+  /** Further readonly methods, which are stateless. */
+  readonly stateless?: readonly string[];
+  readonly indexes?: readonly IndexDefinition[];
+  /** Default 1. */
+  readonly partitions?: number;
+}
 
 /** The names of the API keys. */
 export const USERS: readonly string[] = Array.from({ length: 10 }, (_, at) => `user${at}`);
@@ -77,12 +89,17 @@ export class WatchBed {
   /** Further flags of the gateway. */
   flags: readonly string[] = [];
   readonly #folder = scratch();
+  readonly #class: WatchedClass;
   #ports: readonly number[] = [];
+
+  constructor(cls = ROOM) {
+    this.#class = cls;
+  }
 
   /** Starts a Basic shard on one member, or a Raft group on three. */
   async start(shardType: "Basic" | "Raft"): Promise<void> {
     const folder = this.#folder;
-    await checkSource(SOURCE, "room.ts", join(folder, "class.mjs"));
+    await checkSource(this.#class.source, "room.ts", join(folder, "class.mjs"));
     await stopEsbuild();
     const { cert, key } = await serverCertificate();
     this.ca = cert;
@@ -97,13 +114,16 @@ export class WatchBed {
       return { ...member, incarnation: founders[member.ordinal] ?? "" };
     });
     const group = shardType === "Raft" ? { founded: 1n, founders } : {};
-    const spec = grid.spec(1, {
+    const { partitions = 1, indexes } = this.#class;
+    const spec = grid.spec(partitions, {
       members,
       shardType,
       functions: this.#functions,
       // Like every class with code, this class lets its methods read from a follower.
-      resolvedClassJson: JSON.stringify({ allow: {}, consistency: "ReadYourWrites" }),
-      partitions: [{ partition: 0, members: members.map(({ id }) => id), ...group }],
+      resolvedClassJson: JSON.stringify({ allow: {}, consistency: "ReadYourWrites", indexes }),
+      partitions: Array.from({ length: partitions }, (_, partition) => {
+        return { partition, members: members.map(({ id }) => id), ...group };
+      }),
     });
     await grid.rollOut(0n, spec);
     await this.publish(USERS);
@@ -114,20 +134,30 @@ export class WatchBed {
     const url = `http://127.0.0.1:${this.#ports[0]}`;
     return [
       { name: "add", url, concurrency: "Exclusive" },
-      ...READONLY.map((name) => ({ name, url, immutable: true })),
+      ...this.#class.readonly.map((name) => ({ name, url, immutable: true })),
+      ...(this.#class.stateless ?? []).map((name) => ({
+        name,
+        url,
+        immutable: true,
+        stateless: true,
+      })),
     ];
   }
 
   /** Writes the routing table, with the keys of these users. */
   async publish(users: readonly string[]): Promise<void> {
-    const { members } = this.grid.spec(1);
+    const { partitions = 1 } = this.#class;
+    const { members, slots } = this.grid.spec(partitions);
     const replicas = members.map(({ id, linkAddress }) => ({ member: id, linkAddress }));
     const link = members[0]?.linkAddress ?? "";
     const apiKeys = users.map((name) => ({ name, sha256: hash("sha256", keyOf(name)) }));
     const route = hashedClass(COLLECTION, [link, link], {
-      partitions: 1,
-      slots: [{ first: 0, last: 4095, partition: 0 }],
-      routing: [{ data: { linkAddress: link }, replicas }],
+      partitions,
+      slots: slots.map(({ first, last, partition }) => ({ first, last, partition })),
+      routing: Array.from({ length: partitions }, () => ({
+        data: { linkAddress: link },
+        replicas,
+      })),
       namespace: "shop",
       linkIdentity: MEMBER,
       shardType: members.length > 1 ? "Raft" : "Basic",

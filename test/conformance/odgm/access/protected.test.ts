@@ -348,6 +348,7 @@ describe("the link", () => {
       const unchecked = [
         "STATS",
         "CAPABILITIES",
+        "AWAIT_INDEXES",
         "AWAIT_VERSION",
         "READ_STREAM",
         "READ_STREAMS",

@@ -52,7 +52,7 @@ export class BackupBed {
   readonly grid: Grid;
   readonly data: DataClient;
 
-  private constructor(grid: Grid) {
+  constructor(grid: Grid) {
     this.grid = grid;
     this.data = new DataClient(grid.pod(0).odgm.at("grpc"), COLLECTION);
   }

@@ -38,8 +38,18 @@ export interface IndexWriter {
   readonly objects: Pick<ObjectReader, "entry" | "record">;
 }
 
+/** Notified of changes as they are decided, which may be before a query can read them. */
+export interface IndexListener {
+  /** Reports the position of a written object in an index, and also the one that it has left. */
+  positionWritten(fields: readonly string[], position: string): void;
+  /** Reports that any query may have other results. */
+  allChanged(): void;
+}
+
 /** The part of a partition's state machine that keeps its indexes. */
 export class Indexes {
+  /** Set only while live queries follow the partition. */
+  listener: IndexListener | undefined;
   /** The stored catalog. `load` replaces it, and `step` stores each change. */
   #catalog: Catalog = NO_INDEXES;
 
@@ -50,6 +60,7 @@ export class Indexes {
 
   load(reader: RecordReader): void {
     this.#catalog = readCatalog(reader);
+    this.listener?.allChanged();
   }
 
   /**
@@ -62,8 +73,13 @@ export class Indexes {
     return hasRoom && (!this.#keeps(wanted) || this.#isBuilding);
   }
 
-  /** Moves an object to its current positions. Returns the bytes that it has read. */
-  reindex(id: string, { records, objects }: IndexWriter): number {
+  /** Moves an object to its current positions. */
+  reindex(id: string, writer: IndexWriter): void {
+    this.#place(id, writer, this.listener);
+  }
+
+  /** Returns the bytes that it has read. */
+  #place(id: string, { records, objects }: IndexWriter, listener?: IndexListener): number {
     if (this.isEmpty) return 0;
     const record = objects.record(id);
     let bytes = 0;
@@ -88,16 +104,33 @@ export class Indexes {
     if (gone.length + added.length > 0) {
       records.set(listKey, now.length === 0 ? undefined : utf8Encode(JSON.stringify(now)));
     }
+    if (listener !== undefined) this.#report([...gone, ...now], listener);
     return bytes;
+  }
+
+  #report(positions: readonly string[], listener: IndexListener): void {
+    for (const numbered of positions) {
+      const index = this.#catalog.kept.find(({ number }) => numbered.startsWith(number));
+      if (index !== undefined)
+        listener.positionWritten(index.fields, numbered.slice(NUMBER_DIGITS));
+    }
   }
 
   /** Adopts the wanted contents if they differ. Otherwise deletes a batch, or else builds one. */
   step(wanted: readonly string[], writer: IndexWriter): void {
+    const served = this.#served;
     if (!this.#keeps(wanted)) this.#catalog = withWanted(this.#catalog, wanted);
     else if (this.#catalog.dropped.length > 0)
       this.#catalog = withoutBatch(this.#catalog, writer.records);
     else if (this.#isBuilding) this.#catalog = this.#build(writer);
     writeCatalog(writer.records, this.#catalog);
+    if (this.#served !== served) this.listener?.allChanged();
+  }
+
+  /** Names the indexes that are built. */
+  get #served(): string {
+    const built = this.#catalog.kept.filter(({ builtTo }) => builtTo === undefined);
+    return built.map(({ number }) => number).join();
   }
 
   #keeps(wanted: readonly string[]): boolean {
@@ -118,7 +151,7 @@ export class Indexes {
     for (let [count, bytes] = [0, 0]; count < STEP.records && bytes < STEP.bytes; count += 1) {
       last = nextObject(writer.records, last);
       if (last === undefined) break;
-      bytes += this.reindex(last, writer);
+      bytes += this.#place(last, writer);
     }
     const advanced = kept.map((one) => (one.builtTo === from ? { ...one, builtTo: last } : one));
     return { ...this.#catalog, kept: advanced };

@@ -24,6 +24,7 @@ const INFINITIES: ReadonlyMap<unknown, number> = new Map([
   ['"Infinity"', Infinity],
   ['"-Infinity"', -Infinity],
 ]);
+const ENCODED_VALUE = /0|1[01]|2[0-9a-f]{16}|3[^\0]*\0|4/gy;
 const float = new DataView(new ArrayBuffer(8));
 
 /** The positions from `start` up to but without `end` include all that a query matches. */
@@ -55,6 +56,11 @@ export function valuesOf(
 /** The position of an object with these values. */
 export function positionOf(values: readonly unknown[], id: string): string {
   return `${values.map(encode).join("")}:${id}`;
+}
+
+/** The values at the start of a position, each as it is encoded there. */
+export function encodedValuesOf(position: string): readonly string[] {
+  return position.match(ENCODED_VALUE) ?? [];
 }
 
 /** A text after which a query in this direction finds all its results. */

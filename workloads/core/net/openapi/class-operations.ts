@@ -174,21 +174,15 @@ const FILES: Paths = {
   },
 };
 
+function watchOf(operationId: string, summary: string): Paths[string] {
+  const description = 'Events `result` with `{"value"}`, until an `error`.';
+  const responses = { 200: { description, content: EVENTS }, ...CALL_ERRORS };
+  return { post: { operationId, summary, requestBody: PAYLOAD, responses } };
+}
+
 const STREAMS: Paths = {
-  "/objects/{oid}/watches/{fn}": {
-    post: {
-      operationId: "watchMethod",
-      summary: "Stream the results of a readonly method",
-      requestBody: PAYLOAD,
-      responses: {
-        200: {
-          description: 'Events `result` with `{"value"}`, until an `error`.',
-          content: EVENTS,
-        },
-        ...CALL_ERRORS,
-      },
-    },
-  },
+  "/watches/{fn}": watchOf("watchStatelessMethod", "Stream the results of a stateless method"),
+  "/objects/{oid}/watches/{fn}": watchOf("watchMethod", "Stream the results of a readonly method"),
   "/objects/{oid}/streams/{fn}": {
     post: {
       operationId: "streamCall",

@@ -13,7 +13,7 @@
 //   .../objects/{oid}/results/{fn}/async/{id}                  GET
 //   .../objects/{oid}/results/{fn}/async/{id}/interrupt        POST
 //   /api/class/{cls}[/{pid}][/objects/{oid}]/http/{fn}         those that the method declares
-//   /api/class/{cls}[/{pid}]/objects/{oid}/watches/{fn}        POST
+//   /api/class/{cls}[/{pid}][/objects/{oid}]/watches/{fn}      POST
 //   /api/class/{cls}[/{pid}]/objects/{oid}/streams/{fn}        POST
 //   /api/class/{cls}[/{pid}]/objects/{oid}/changes             GET
 //   /api/class/{cls}[/{pid}]/objects/{oid}/entries             GET
@@ -95,8 +95,9 @@ export type RestRoute = { readonly template: string; readonly verb: RestVerb } &
       readonly fn: string;
     }
   | {
-      readonly kind: "watch";
+      readonly kind: "watch" | "watch-class";
       readonly scope: RestScope;
+      /** The object id; empty for a watch on the class. */
       readonly object: string;
       readonly fn: string;
     }
@@ -270,6 +271,17 @@ function matchHttp({ method, scope, base, rest }: ClassPath, object: string): Ro
   return route({ kind, template: `${base}/http/{fn}`, verb, scope, object, fn });
 }
 
+/** Matches a path whose `rest` begins with "watches". */
+function matchWatch({ method, scope, base, rest }: ClassPath, object: string): RouteMatch {
+  const [, fn = ""] = rest;
+  if (rest.length !== 2 || fn === "") return unknownPath();
+  const template = `${base}/watches/{fn}`;
+  const checked = verbOf(method, "post");
+  if ("fault" in checked) return { kind: "fault", template, fault: checked.fault };
+  const kind = object === "" ? "watch-class" : "watch";
+  return route({ kind, template, verb: checked.verb, scope, object, fn });
+}
+
 /** Matches a path whose `rest` begins with "calls". */
 function matchStoredCalls({ method, scope, base, rest }: ClassPath, object: string): RouteMatch {
   const [, call, action] = rest;
@@ -298,6 +310,7 @@ const CALL_PATHS: ReadonlyMap<string, typeof matchCall> = new Map([
   ["results", matchResult],
   ["calls", matchStoredCalls],
   ["http", matchHttp],
+  ["watches", matchWatch],
 ]);
 
 function matchObjectPath({ method, scope, base, rest }: ClassPath): RouteMatch {
@@ -319,7 +332,6 @@ function matchObjectPath({ method, scope, base, rest }: ClassPath): RouteMatch {
   if (part === "erasure") return route({ kind: "erasure", template, verb, scope, object });
   if (part === "changes") return route({ kind: "changes", template, verb, scope, object });
   if (name === undefined) return route({ kind: "entries", template, verb, scope, object });
-  if (part === "watches") return route({ kind: "watch", template, verb, scope, object, fn: name });
   if (part === "streams") return route({ kind: "stream", template, verb, scope, object, fn: name });
   if (part === "files") return route({ kind: "file", template, verb, scope, object, key: name });
   return route({ kind: "entry", template, verb, scope, object, key: name });
@@ -352,7 +364,7 @@ function objectShape(rest: readonly string[]): ObjectShape | undefined {
   if (rest.length !== 3 || name === "") return undefined;
   if (part === "entries") return { suffix: "/entries/{key}", allow: "write" };
   if (part === "files") return { suffix: "/files/{key}", allow: "file" };
-  if (part === "watches" || part === "streams") return { suffix: `/${part}/{fn}`, allow: "post" };
+  if (part === "streams") return { suffix: "/streams/{fn}", allow: "post" };
   return undefined;
 }
 

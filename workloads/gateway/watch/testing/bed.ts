@@ -21,7 +21,11 @@ import {
   principalOf,
 } from "#api/workload/oaas/access/principal.ts";
 import { REASON_ROWS, type Reason } from "#api/workload/reasons.ts";
-import { READ_VERSION_HEADER, SHAREABLE_HEADER } from "#api/workload/oaas/calls/watch.ts";
+import {
+  QUERIES_HEADER,
+  READ_VERSION_HEADER,
+  SHAREABLE_HEADER,
+} from "#api/workload/oaas/calls/watch.ts";
 import { ByteBudget } from "#workloads/platform/bytes/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
 import { VirtualTimers } from "#workloads/platform/kv/testing/virtual-timers.ts";
@@ -62,7 +66,11 @@ export const RUN_MS = 10;
 
 /** A result as a runner answers it. */
 export function resultOf(value: unknown, version: number, isShareable = true) {
-  const headers = { [READ_VERSION_HEADER]: `${version}`, [SHAREABLE_HEADER]: `${isShareable}` };
+  const headers = {
+    [READ_VERSION_HEADER]: `${version}`,
+    [SHAREABLE_HEADER]: `${isShareable}`,
+    [QUERIES_HEADER]: "[]",
+  };
   return { payload: Buffer.from(JSON.stringify(value)), headers };
 }
 
@@ -77,6 +85,8 @@ export class WatchBed {
   readonly polls = new Set<OnReply>();
   /** The watched method. By default, it returns the object's version. */
   method: (run: SeenRun) => Answer = () => resultOf(this.#version, this.#version);
+  /** Takes a call before the script does, if it returns a function that cancels it. */
+  member: ((call: StreamCall, reply: OnReply) => (() => void) | undefined) | undefined;
   /** Replaces the verdict on every token. A token is the name of its user. */
   verdict: TokenVerdict | undefined;
   tokensExpireAtMs = Infinity;
@@ -116,9 +126,10 @@ export class WatchBed {
   }
 
   /** Replaces the entry of the class in the routing table. */
-  route(more: ClassInit): void {
+  route(more: ClassInit, ...others: readonly ClassInit[]): void {
     const entry = { name: "p.C", namespace: "n", partitions: 1, linkAddress: "m:1" };
-    this.#table.loadFile([create(ClsRoutingSchema, { ...entry, functions: [READONLY], ...more })]);
+    const entries = [{ ...entry, functions: [READONLY], ...more }, ...others];
+    this.#table.loadFile(entries.map((one) => create(ClsRoutingSchema, one)));
   }
 
   /** Sends the request of a watch, and lets no time pass. */
@@ -164,6 +175,8 @@ export class WatchBed {
   }
 
   readonly #receive = (call: StreamCall, reply: OnReply): (() => void) => {
+    const cancel = this.member?.(call, reply);
+    if (cancel !== undefined) return cancel;
     const bytes = call.request instanceof Uint8Array ? call.request : joined(call.request);
     if (call.method === Method.AWAIT_VERSION) {
       const { stamp } = fromBinary(AwaitVersionRequestSchema, bytes);

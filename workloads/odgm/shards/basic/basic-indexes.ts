@@ -1,16 +1,25 @@
 // The indexes of a Basic shard. They are updated against the newest records, durable or not, in the
 // commit of the change. Queries read only the durable ones.
-import type { IndexPage, IndexScan, IndexWriter } from "#workloads/core/grid/indexes/index.ts";
+import type {
+  IndexListener,
+  IndexPage,
+  IndexScan,
+  IndexWriter,
+} from "#workloads/core/grid/indexes/index.ts";
 import { Indexes } from "#workloads/core/grid/indexes/index.ts";
 import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
-import type { RecordWriter } from "#workloads/core/grid/moves/index.ts";
+import {
+  changesPlaces,
+  type MoveCommand,
+  type RecordWriter,
+} from "#workloads/core/grid/moves/index.ts";
 import { isDamage, type StoreValue, type StoreWrite } from "#workloads/core/grid/store/index.ts";
 
 import type { Committer } from "../../storage/committer.ts";
 import type { DamageGuard } from "../../storage/damage-guard.ts";
 import { formatWith } from "../call-format.ts";
 import { scanSource } from "../indexes.ts";
-import type { ObjectSource } from "../objects.ts";
+import { objectReader, type ObjectSource } from "../objects.ts";
 import type { ObjectPage, ShardIndexes } from "../shard.ts";
 import type { BasicSlots } from "./basic-slots.ts";
 import type { BasicFormat } from "./format-gate.ts";
@@ -67,7 +76,20 @@ export class BasicIndexes implements ShardIndexes {
     return scanSource(this.#source, scan, page);
   }
 
+  listen(listener: IndexListener | undefined): void {
+    this.#indexes.listener = listener;
+  }
+
+  /** A move or a restore can show or hide objects without writing them. */
+  onMoveCommand(command: MoveCommand): void {
+    if (changesPlaces(command)) this.#indexes.listener?.allChanged();
+  }
+
   /** A move gives its own view of the objects, because its writes are not pending ones. */
+  moved(ids: Iterable<string>, writer: RecordWriter): void {
+    this.reindex(ids, objectReader(writer));
+  }
+
   reindex(ids: Iterable<string>, objects = this.#host.objects): void {
     if (this.#indexes.isEmpty) return;
     this.#write((records) => {

@@ -206,7 +206,7 @@ export class BasicShard implements Shard, CommitMember {
       whenDurable: (done) => this.#committer.whenDurable(done),
       tokenTerm: () => this.#term,
       arrived: (objects, term) => this.#arrived(objects, term),
-      changed: (ids, writer) => this.indexes.reindex(ids, objectReader(writer)),
+      indexes: () => this.indexes,
       events: {
         noteImported: (key) => this.events.noteImported(key),
         onMoveCommand: (command, writer) => {

@@ -46,7 +46,10 @@ export interface BasicSlotHost {
   tokenTerm(): number;
   /** Counts arrived objects and raises the token term to `term`. Call it before {@link add}. */
   arrived(objects: number, term: number): void;
-  readonly changed: NonNullable<MoveHost["changed"]>;
+  indexes(): {
+    readonly moved: NonNullable<MoveHost["changed"]>;
+    onMoveCommand(command: MoveCommand): void;
+  };
   readonly gate: Pick<WriteGate, "refusal">;
   readonly events: Pick<LocalEvents, "noteImported" | "onMoveCommand">;
   readonly partition: number;
@@ -77,7 +80,7 @@ export class BasicSlots implements ShardSlots {
       swept: SWEPT_CALLS,
       adopt: (key, value) => this.#adopt(key, value),
       beside: () => [],
-      changed: host.changed,
+      changed: (ids, writer) => host.indexes().moved(ids, writer),
       closedIn,
     });
     this.#moves.load(reader);
@@ -185,6 +188,7 @@ export class BasicSlots implements ShardSlots {
     const { outcome, objects } = this.#moves.run(command, writer);
     this.#host.arrived(objects, command.kind === "arrive" ? command.term : 0);
     this.#host.events.onMoveCommand(command, writer);
+    this.#host.indexes().onMoveCommand(command);
     if (this.#staged.length > 0) this.#host.add(this.#staged);
     return outcome;
   }

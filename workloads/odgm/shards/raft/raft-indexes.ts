@@ -26,5 +26,6 @@ export function raftIndexes({ group, machine, invocations, source }: RaftIndexHo
       invocations.format.reaches(COMMAND_LEVELS.index),
     step: (wanted, done) => group.propose(encodeCommand({ kind: "index", wanted }), done),
     scan: (scan, page) => reportingDamage(group, () => scanSource(source, scan, page)),
+    listen: (listener) => void (machine.indexes.listener = listener),
   };
 }

@@ -22,7 +22,7 @@ import {
   wakeWorkflows,
 } from "#workloads/core/grid/invocations/index.ts";
 import type { MoveCommand, RecordWriter } from "#workloads/core/grid/moves/index.ts";
-import { SlotMoves } from "#workloads/core/grid/moves/index.ts";
+import { changesPlaces, SlotMoves } from "#workloads/core/grid/moves/index.ts";
 import type { RequestOutcome, SessionSettings } from "#workloads/core/grid/raft/index.ts";
 import { DEFAULT_SESSION_SETTINGS, SessionTable } from "#workloads/core/grid/raft/index.ts";
 import { closedIn, runReplace } from "#workloads/core/grid/replace/index.ts";
@@ -263,6 +263,7 @@ export class RaftMachine implements GroupMachine {
     this.count += objects;
     if (command.kind === "arrive") this.tokenFloor = Math.max(this.tokenFloor, command.term);
     this.events.onMoveCommand(command, state);
+    if (changesPlaces(command)) this.indexes.listener?.allChanged();
     return { kind: "move", outcome };
   }
 

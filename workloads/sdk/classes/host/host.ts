@@ -194,12 +194,13 @@ function callOnce(what: MethodCall, attempt: Attempt, tries: number): Promise<An
 }
 
 async function callWithRetries(what: MethodCall): Promise<Answer> {
-  const isStateless = what.options.stateless === true;
+  const isWatch = WATCH_OPTION in what.call.options;
+  // A watch outlasts a data pod that is away, also if only its queries need that pod.
+  const needsState = what.options.stateless !== true || isWatch;
   for (let tries = 1; ; tries += 1) {
     const attempt = new Attempt(what);
     try {
       const answering = callOnce(what, attempt, tries);
-      const isWatch = !isStateless && WATCH_OPTION in what.call.options;
       const answer = await (isWatch ? withWatchHeaders(answering, attempt.run) : answering);
       return completedAnswer(what, attempt, answer);
     } catch (cause: unknown) {
@@ -207,7 +208,7 @@ async function callWithRetries(what: MethodCall): Promise<Answer> {
         return await callWithRetries({ ...what, corrections: cause.corrections });
       }
       const isFatal = attempt.run.abandonment?.kind === "fatal";
-      const isOfState = !isStateless && !isFatal && cause instanceof ObjectError;
+      const isOfState = needsState && !isFatal && cause instanceof ObjectError;
       if (isOfState && isPassing(what, cause)) throw stateAway(cause);
       const isRace = isOfState && cause.code === "VERSION_MISMATCH";
       if (isRace) await attempt.withdrawChunks();

@@ -7,6 +7,7 @@ import type { Later } from "../api/deferred-effects.ts";
 import type { MethodCall } from "./method-call.ts";
 import type { ObjectRef } from "../api/object-ref.ts";
 import type { Attempt } from "./attempt.ts";
+import { QueryLog } from "./query-log.ts";
 import type { World } from "../api/world.ts";
 
 /** The object on which a method runs. */
@@ -35,7 +36,9 @@ export function methodWorld(what: MethodCall, attempt: Attempt, own: Own | undef
     readEntry: (ref, key) => read(() => world.readEntry(ref, key)),
     find: (request) => {
       attempt.checkInsideStep("query");
-      return read(() => world.find(request));
+      if (WATCH_OPTION in what.call.options) (run.queries ??= new QueryLog()).add(request);
+      // A method queries its own package with the rights of its class, whoever has called it.
+      return attempt.read(() => world.find(request));
     },
     remember: (ref, query, request) => attempt.remember(ref, query, request),
     write: (ref, batch) => {

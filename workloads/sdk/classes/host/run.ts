@@ -13,6 +13,7 @@ import { heldUpMsOf, ownNowMs, startCallTimer } from "./call-timer.ts";
 import { messageOf } from "./error-codec.ts";
 import type { MethodCall } from "./method-call.ts";
 import { heldBack, isDelayed } from "./nested/crashes.ts";
+import type { QueryLog } from "./query-log.ts";
 import { Waits } from "./waits.ts";
 
 /** Unwinds a request whose outcome the method must not see. {@link shielded} absorbs it. */
@@ -45,6 +46,8 @@ export class Run {
   hasEffects = false;
   /** Whether the method has read its caller, or used another object with that caller's rights. */
   dependsOnCaller = false;
+  /** Set by the first query of a watched run. */
+  queries: QueryLog | undefined;
   /** The method has returned or thrown. */
   hasEnded = false;
   /** The method's open reads and, in a watch, its open nested calls. */

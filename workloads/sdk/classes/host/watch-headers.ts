@@ -1,6 +1,11 @@
-// Tells the gateway, for a watch, which version a readonly method has read and who may see its
-// result. Rows are never read from a replica that lags, so no row is older than that version.
-import { READ_VERSION_HEADER, SHAREABLE_HEADER } from "#api/workload/oaas/calls/watch.ts";
+// Tells the gateway, for a watch, which version a readonly method has read, what it has queried,
+// and who may see its result. Rows are never read from a replica that lags, so no row is older than
+// that version.
+import {
+  QUERIES_HEADER,
+  READ_VERSION_HEADER,
+  SHAREABLE_HEADER,
+} from "#api/workload/oaas/calls/watch.ts";
 
 import { wasCallerRead } from "../../call-context.ts";
 import { FunctionError } from "../../errors.ts";
@@ -13,7 +18,12 @@ import type { Run } from "./run.ts";
 export async function withWatchHeaders(answering: Promise<Answer>, run: Run): Promise<Answer> {
   try {
     const answer = await answering;
-    return { ...answer, headers: { ...answer.headers, ...headersOf(run) } };
+    // An error leaves them out, because it ends the watch and its headers reach the client.
+    const queries = JSON.stringify(run.queries?.classes ?? []);
+    return {
+      ...answer,
+      headers: { ...answer.headers, ...headersOf(run), [QUERIES_HEADER]: queries },
+    };
   } catch (cause: unknown) {
     if (!(cause instanceof FunctionError) || cause.code !== "APP_ERROR") throw cause;
     throw new FunctionError(cause.code, cause.message, cause.cause, { headers: headersOf(run) });

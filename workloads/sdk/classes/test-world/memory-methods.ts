@@ -106,6 +106,10 @@ export class MemoryMethods {
     return this.#classes.get(cls)?.methods.get(method)?.readonly === true;
   }
 
+  isStateless(cls: string, method: string): boolean {
+    return this.#classes.get(cls)?.methods.get(method)?.stateless === true;
+  }
+
   /** Why this method cannot be called; undefined if it can. */
   missing(cls: string, method: string): string | undefined {
     const handlers = this.#classes.get(cls)?.handlers;

@@ -5,6 +5,7 @@ import type { DurableCalls } from "#api/oaas/v1alpha1/durable-calls.ts";
 import type { KeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
 import { parseFields } from "#api/workload/oaas/calls/json-fields.ts";
 import { INTERRUPT_FUNCTION } from "#api/workload/oaas/calls/marks.ts";
+import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 import { parseId, type ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import type { ChunkBatch } from "#workloads/core/grid/streams/index.ts";
@@ -19,6 +20,7 @@ import type {
   ObjectState,
 } from "../../object-client.ts";
 import type { FoundPage, PageRequest } from "../../object-queries.ts";
+import type { Answer } from "../../serve.ts";
 import { Later } from "../api/deferred-effects.ts";
 import { ObjectProxy } from "../api/oaas-object.ts";
 import { ObjectRef } from "../api/object-ref.ts";
@@ -40,6 +42,7 @@ import { findInMemory } from "./memory-queries.ts";
 import { MemorySends } from "./memory-sends.ts";
 import { MemoryStreams } from "./memory-streams.ts";
 import { startTimers, type TimersHost } from "./memory-timers.ts";
+import { MemoryWatches, resultsOf } from "./memory-watches.ts";
 import { actAs, callerFor, classCaller, parseTestCaller, type TestCaller } from "./test-callers.ts";
 
 export type { TestCaller };
@@ -108,6 +111,7 @@ export class TestWorld implements HostWorld {
   readonly #clock = this.#calls.clock;
   readonly #sends = new MemorySends(this.#calls, (error) => this.#clock.fail(errorForTest(error)));
   readonly #streams = new MemoryStreams();
+  readonly #watches = new MemoryWatches();
   readonly #warnings = new Warnings();
 
   /**
@@ -141,6 +145,7 @@ export class TestWorld implements HostWorld {
   deploy(classes: Readonly<Record<string, ObjectClass>>): void {
     this.#methods.deploy(classes);
     this.#calls.workflows.recheck();
+    this.#watches.changed();
   }
 
   /**
@@ -155,7 +160,7 @@ export class TestWorld implements HostWorld {
    * Returns a view whose calls run as this caller; undefined is anonymous. No rules are evaluated.
    * Throws if the id is not of the form "ISSUER:SUBJECT".
    */
-  as(who: TestCaller | undefined): Pick<TestWorld, "object"> {
+  as(who: TestCaller | undefined): Pick<TestWorld, "object" | "watch"> {
     const actor = { caller: who === undefined ? undefined : parseTestCaller(who) };
     const world: World = {
       read: (ref, options) => this.read(ref, options),
@@ -171,7 +176,42 @@ export class TestWorld implements HostWorld {
       log: (level, message, ref) => this.log(level, message, ref),
       warn: (message, ref) => this.warn(message, ref),
     };
-    return { object: (cls, id) => new ObjectProxy(ObjectRef.from(cls, 0, id), world) };
+    return {
+      object: (cls, id) => new ObjectProxy(ObjectRef.from(cls, 0, id), world),
+      watch: (...watched) => actAs(actor, () => this.watch(...watched)),
+    };
+  }
+
+  /**
+   * Yields the result of a readonly method, and then each different one, as a client's `watch`
+   * does. `next()` runs the method if its object, its queries' classes or its code have changed,
+   * and otherwise waits for that. It rejects with the method's error. A stateless method takes any
+   * id.
+   */
+  watch(
+    cls: string,
+    id: string,
+    method: string,
+    argument?: unknown,
+  ): AsyncGenerator<unknown, void> {
+    return resultsOf(this.#follow(ObjectRef.from(cls, 0, id), method, argument));
+  }
+
+  /** The answers of a watched method, for the caller of this moment. */
+  #follow(ref: ObjectRef, method: string, argument: unknown): AsyncGenerator<Answer, void> {
+    const given = encodeArgument(argument, method, (message) => this.warn(message, ref));
+    const options = { ...given.options, [WATCH_OPTION]: "true" };
+    const caller = callerFor(this.namespace, ref.cls);
+    const watched = { payload: given.payload, options, ref, method, caller, isNested: false };
+    const object = this.#keyOf(ref);
+    const run = async (): Promise<Answer> => {
+      const call = { ...watched, id: crypto.randomUUID() };
+      const outcome = await this.#calls.call(this.#methods.requestOf(call, object));
+      if ("error" in outcome) throw errorForTest(outcome.error);
+      return outcome.answer;
+    };
+    const isStateless = this.#methods.isStateless(ref.cls, method);
+    return this.#watches.follow({ object: isStateless ? undefined : object, run });
   }
 
   /**
@@ -243,6 +283,7 @@ export class TestWorld implements HostWorld {
     this.#objects.write(this.#openKeyOf(ref), batch);
     this.#queue(ref, batch.later ?? []);
     this.#calls.workflows.objectChanged(this.#keyOf(ref), false);
+    this.#watches.changed({ object: this.#keyOf(ref), cls: ref.cls });
     await Promise.resolve();
   }
 
@@ -251,6 +292,7 @@ export class TestWorld implements HostWorld {
     const object = this.#keyOf(ref);
     this.#objects.delete(object, expectedVersion);
     this.#calls.workflows.objectChanged(object, true);
+    this.#watches.changed({ object, cls: ref.cls });
     await Promise.resolve();
   }
 
@@ -258,6 +300,7 @@ export class TestWorld implements HostWorld {
   async erase(ref: ObjectRef): Promise<void> {
     await this.delete(ref);
     this.#calls.erase(this.#keyOf(ref));
+    this.#watches.changed({ object: this.#keyOf(ref), cls: ref.cls });
   }
 
   /** @internal */

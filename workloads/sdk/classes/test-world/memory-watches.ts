@@ -1,0 +1,61 @@
+// The watches of a TestWorld. As with a gateway, a method runs again after a change of its object,
+// of a class that it has queried, or of its code, but not of another object that it has read.
+import { parseQueried, QUERIES_HEADER } from "#api/workload/oaas/calls/watch.ts";
+import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
+
+import type { Answer } from "../../serve.ts";
+import { decodePayload } from "../state/payloads.ts";
+
+/** A watched method. */
+export interface WatchedCall {
+  /** The address of its object, with the id as it is stored; undefined for a stateless method. */
+  readonly object: string | undefined;
+  /** Runs the method with the option of a watch. */
+  run(): Promise<Answer>;
+}
+
+/** An object's address and its class; undefined if anything may have changed. */
+type Change = { readonly object: string; readonly cls: string } | undefined;
+
+/** Runs watched methods when their reader asks for the next result. */
+export class MemoryWatches {
+  readonly #listeners = new Set<(change: Change) => void>();
+
+  /** Reports a write or deletion, or without an argument a deploy. */
+  changed(change?: Change): void {
+    for (const listener of this.#listeners) listener(change);
+  }
+
+  /** Yields the current answer, and then each different one. Throws what a run throws. */
+  async *follow({ object, run }: WatchedCall): AsyncGenerator<Answer, void> {
+    /** The classes that have changed since the last run began, and whether the rest has. */
+    const changed = { classes: new Set<string>(), isOwn: false };
+    let wake: (() => void) | undefined;
+    const listener = (change: Change): void => {
+      if (change === undefined || change.object === object) changed.isOwn = true;
+      else changed.classes.add(change.cls);
+      wake?.();
+    };
+    this.#listeners.add(listener);
+    try {
+      for (let last: string | undefined; ;) {
+        Object.assign(changed, { classes: new Set(), isOwn: false });
+        const answer = await run();
+        const text = JSON.stringify([String(answer.payload), answer.headers?.[TYPE_NOTE]]);
+        if (text !== last) yield answer;
+        last = text;
+        const queried = parseQueried(answer.headers?.[QUERIES_HEADER] ?? "[]") ?? [];
+        const isStale = (): boolean =>
+          changed.isOwn || queried.some(({ cls }) => changed.classes.has(cls));
+        while (!isStale()) await new Promise<void>((resolve) => (wake = resolve));
+      }
+    } finally {
+      this.#listeners.delete(listener);
+    }
+  }
+}
+
+/** The values of the answers. */
+export async function* resultsOf(answers: AsyncIterable<Answer>): AsyncGenerator<unknown, void> {
+  for await (const { payload, headers } of answers) yield decodePayload(String(payload), headers);
+}
