@@ -60,6 +60,8 @@ function restRequests(): readonly (readonly [string, string])[] {
   for (const base of bases) visit(`${base}/objects/x/changes`, 1);
   for (const base of bases) visit(`${base}/objects/x/erasure`, 1);
   for (const base of bases) visit(`${base}/objects/x/streams`, 1);
+  for (const base of bases) visit(`${base}/objects/x/feeds`, 1);
+  for (const base of bases) visit(`${base}/objects/x/presence`, 1);
   for (const owner of bases.flatMap((base) => [base, `${base}/objects/x`])) {
     visit(`${owner}/http`, 1);
     visit(`${owner}/results/x/async/x/interrupt`, 1);
@@ -99,8 +101,8 @@ function serve(method: string, path: string, isRefusing: boolean): readonly stri
 describe("REST", () => {
   const requests = restRequests();
 
-  it("the search finds the 47 routes under both bases, and the three of health", () => {
-    expect(requests).toHaveLength(2 * 47 + 3);
+  it("the search finds the 49 routes under both bases, and the three of health", () => {
+    expect(requests).toHaveLength(2 * 49 + 3);
   });
 
   it.each(requests)("%s %s", (method, path) => {

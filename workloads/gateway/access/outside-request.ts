@@ -116,7 +116,7 @@ function confinedRequest(
 
 /** Functions decode with libraries of their own, so they get a request that the gateway wrote. */
 function rebuiltInvocation(call: GatewayCall, outside: OutsideCall): Uint8Array | undefined {
-  const { cls, partition = 0, request } = call;
+  const { cls, partition = 0, request, watchOption } = call;
   const to = new WireWriter(request.byteLength + outside.fn.length + FIELDS_BYTES);
   to.varint(PARTITION, partition).text(CLASS, cls).text(FUNCTION, outside.fn);
   if (outside.object !== "") to.text(OBJECT, outside.object);
@@ -126,8 +126,8 @@ function rebuiltInvocation(call: GatewayCall, outside: OutsideCall): Uint8Array 
     if (fields.number === PAYLOAD) payload = fields.bytes();
     else if (fields.number === OPTIONS) copyOption(fields.message(), to, outside);
   }
-  if (call.isWatch === true)
-    to.message(OPTIONS, (one) => one.text(1, WATCH_OPTION).text(2, "true"));
+  if (watchOption !== undefined)
+    to.message(OPTIONS, (one) => one.text(1, WATCH_OPTION).text(2, watchOption));
   if (call.isHttp === true) to.message(OPTIONS, (one) => one.text(1, HTTP_MARK).text(2, "true"));
   if (payload !== undefined) to.bytes(PAYLOAD, payload);
   return fields.isWhole ? to.finish() : undefined;

@@ -15,10 +15,10 @@ export interface GatewayCall extends CallSubject {
   /** The metadata that the caller sent with the request, if any. */
   readonly headers?: CallHeaders | undefined;
   /**
-   * True for a run of a watched method. Such a call keeps its watch option, which is removed from
-   * other outside calls.
+   * The value of the watch option in a run of a watched method. The option is removed from other
+   * outside calls.
    */
-  readonly isWatch?: boolean;
+  readonly watchOption?: string;
   /** Set if the sender retries, so the call need not wait for an election or a restart. */
   readonly isImpatient?: boolean;
 }

@@ -59,6 +59,7 @@ const READS: ReadonlySet<number> = new Set([
 /** Methods that are safe to repeat. Opening a session again keeps the open one. */
 const REPEATABLE: ReadonlySet<number> = new Set([
   ...READS,
+  Method.READ_FEED,
   Method.OPEN_SESSION,
   Method.AWAIT_INDEXES,
   Method.AWAIT_VERSION,

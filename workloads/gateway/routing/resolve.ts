@@ -142,6 +142,8 @@ export function resolveStandalone(
  * class.
  */
 const OWN_METHODS: ReadonlySet<number> = new Set([
+  Method.READ_FEED,
+  Method.SYNC_PRESENCE,
   Method.OPEN_SESSION,
   Method.AWAIT_INDEXES,
   Method.AWAIT_VERSION,

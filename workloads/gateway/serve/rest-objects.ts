@@ -53,7 +53,7 @@ import { serveFile } from "./rest-files.ts";
 import { serveHttp } from "./rest-http.ts";
 import { objectIdsAt, withCheckedId } from "./rest-ids.ts";
 import { serveInvoke, serveResult } from "./rest-invocations.ts";
-import { serveStream, serveWatch } from "./rest-watches.ts";
+import { serveEvents } from "./rest-watches.ts";
 import { isQuery, serveQuery } from "./rest-queries.ts";
 import { headerOf, reader, type ApiRoute, type RestCall } from "./rest.ts";
 
@@ -113,13 +113,13 @@ function serveAdmitted(call: RestCall, route: ApiRoute): void {
     case "http-object":
       serveHttp(call, route);
       return;
+    case "feed":
+    case "presence":
     case "stream":
-      serveStream(call, route);
-      return;
     case "watch-class":
     case "watch":
     case "changes":
-      serveWatch(call, route);
+      serveEvents(call, route);
       return;
     case "calls":
       serveCallList(call, route);

@@ -43,6 +43,8 @@ const BASES: Readonly<Record<RestRoute["kind"], string>> = {
   "interrupt-own": BASE,
   watch: BASE,
   "watch-class": BASE,
+  feed: BASE,
+  presence: BASE,
   stream: BASE,
   "http-class": BASE,
   "http-object": BASE,

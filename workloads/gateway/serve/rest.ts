@@ -77,7 +77,8 @@ export type ApiRoute = Extract<RestRoute, { readonly scope: unknown }>;
 /** The route of an OpenAPI document. */
 export type DocumentRoute = Extract<RestRoute, { readonly kind: "openapi" | "package-openapi" }>;
 
-type TypedBody = Exclude<ReturnType<typeof typedRequest>, { readonly kind: "invalid" }>;
+/** The argument of a function, and the options that its headers give. */
+export type TypedBody = Exclude<ReturnType<typeof typedRequest>, { readonly kind: "invalid" }>;
 
 type Headers = Readonly<Record<string, string>>;
 
@@ -87,6 +88,8 @@ const NO_HEADERS: Headers = {};
 const BODY_BYTES_MAX: Readonly<Partial<Record<RestRoute["kind"], number>>> = {
   // The gateway keeps the body of a watch for as long as the stream is open.
   watch: 16 * 1024,
+  feed: 16 * 1024,
+  presence: 24 * 1024,
   "watch-class": 16 * 1024,
   "http-class": HTTP_BODY_BYTES_MAX.request,
   "http-object": HTTP_BODY_BYTES_MAX.request,

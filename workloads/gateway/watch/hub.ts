@@ -8,10 +8,12 @@ import { GrpcCode, restFault, restFromCall } from "#workloads/core/net/rest/inde
 
 import type { GatewayCall } from "../calls/call.ts";
 import { CallStream, type StreamHost, type StreamRequest } from "./call-stream.ts";
+import { Deliveries } from "./deliveries.ts";
+import type { StartDelivery } from "./grant-lease.ts";
 import { LiveQueries } from "./live-queries.ts";
 import { failureOf } from "./outcomes.ts";
 import type { WatchClient, WatchHost, WatchRequest } from "./parts.ts";
-import { Query } from "./query.ts";
+import { GrantQuery, Query } from "./query.ts";
 import { RunPlaces } from "./run-places.ts";
 import { SharedPolls } from "./shared-polls.ts";
 import { findTarget, isOfVersions } from "./target.ts";
@@ -64,6 +66,7 @@ export class WatchHub {
   readonly #classes = new Map<string, WatchedClass>();
   readonly #objects = new Map<string, FeedSource>();
   readonly #live: LiveQueries;
+  readonly #deliveries: Deliveries;
   /** The number of watches of each holder. */
   readonly #held = new Map<string, number>();
   /** Set while a tick is scheduled, which is whenever there are watchers. */
@@ -83,6 +86,7 @@ export class WatchHub {
     this.#streamHost = { ...host, shared: new SharedPolls(host) };
     this.#streamsMax = streamsMax;
     this.#live = new LiveQueries(host);
+    this.#deliveries = new Deliveries(host);
   }
 
   /** Watches and streams of calls, including those that wait for their first event. */
@@ -109,7 +113,15 @@ export class WatchHub {
     const holder = digestOf(target.route.namespace, callerId);
     const full = this.#refusalOfLimits(holder, callerId === "");
     if (full !== undefined) return refuse(full);
-    const watcher = new Watcher({ host: this.#host, owner: this.#owner, client }, request, target);
+    const { wish } = request;
+    const start: StartDelivery | undefined =
+      wish &&
+      ((grant, lease) => {
+        const { places } = this.#classOf(watcher.call);
+        return this.#deliveries.start({ wish, call: watcher.call, places }, grant, lease);
+      });
+    const parts = { host: this.#host, owner: this.#owner, client };
+    const watcher: Watcher = new Watcher(parts, request, target, start);
     this.#count(holder, 1);
     this.#seat(watcher, holder);
     this.#scheduleTick();
@@ -149,6 +161,7 @@ export class WatchHub {
   /** Ends every stream so that its client reconnects, and refuses new ones. */
   close(): void {
     this.#isClosed = true;
+    this.#deliveries.close();
     for (const one of [...this.#seats.keys(), ...this.#streams]) one.shutDown(SHUTTING_DOWN);
     this.#cancelTick?.();
   }
@@ -166,13 +179,15 @@ export class WatchHub {
     return restFault(429, "RESOURCE_EXHAUSTED", message, SOON);
   }
 
+  #classOf(call: GatewayCall): WatchedClass {
+    const known = this.#classes.get(classKeyOf(call));
+    return known ?? { places: new RunPlaces(this.#host.timers), watchers: 0 };
+  }
+
   #seat(watcher: Watcher, holder: string): void {
     const { call } = watcher;
-    const classKey = JSON.stringify([call.namespace, call.cls]);
-    const cls = this.#classes.get(classKey) ?? {
-      places: new RunPlaces(this.#host.timers),
-      watchers: 0,
-    };
+    const classKey = classKeyOf(call);
+    const cls = this.#classOf(call);
     this.#classes.set(classKey, cls);
     cls.watchers += 1;
     const objectKey = objectKeyOf(watcher);
@@ -185,7 +200,12 @@ export class WatchHub {
       object.feeds.get(feedKey) ??
       (isOfVersions(call)
         ? new VersionFeed(this.#host, object)
-        : new Query(this.#host, object, cls.places, this.#live));
+        : new (watcher.lease === undefined ? Query : GrantQuery)(
+            this.#host,
+            object,
+            cls.places,
+            this.#live,
+          ));
     object.feeds.set(feedKey, feed);
     const identity = identityOf(call);
     this.#seats.set(watcher, { classKey, objectKey, object, feedKey, feed, identity, holder });
@@ -242,6 +262,10 @@ export class WatchHub {
       this.#scheduleTick();
     });
   }
+}
+
+function classKeyOf({ namespace, cls }: GatewayCall): string {
+  return JSON.stringify([namespace, cls]);
 }
 
 function isStateless({ target }: Watcher): boolean {

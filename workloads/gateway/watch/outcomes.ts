@@ -7,6 +7,7 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { errorMessage, utf8Decode } from "#api/base/index.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { GRANT_HEADER, parseGrant, type Grant } from "#api/workload/oaas/calls/grants.ts";
 import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
 import {
   parseQueried,
@@ -17,12 +18,14 @@ import {
 } from "#api/workload/oaas/calls/watch.ts";
 import type { CallFault, RestFault } from "#workloads/core/net/rest/index.ts";
 import {
+  GrpcCode,
   outcomeOfFault,
   restFault,
   restFromCall,
   restFromResponseStatus,
 } from "#workloads/core/net/rest/index.ts";
 
+import type { CallSink } from "../calls/call.ts";
 import type { Failure } from "./parts.ts";
 import type { WatchTarget } from "./target.ts";
 
@@ -32,6 +35,8 @@ export interface Result {
   readonly event: Uint8Array;
   /** Equal for equal results, regardless of the version that they were computed from. */
   readonly digest: string;
+  /** Present if the method has returned a feed or presence. */
+  readonly grant?: Grant | undefined;
 }
 
 /** How one run of the method has ended. */
@@ -45,6 +50,13 @@ export interface RunOutcome {
   /** The queries on which a result depends. An older runner does not report them. */
   readonly queried?: readonly QueriedClass[] | "unreported";
 }
+
+/** The retryable refusal for a data pod whose release lacks a request. */
+export const OLD_MEMBER: CallFault = {
+  code: GrpcCode.unavailable,
+  reason: "SHARD_NOT_READY",
+  message: "the class cannot be watched until its data pods are upgraded",
+};
 
 /** A comment of the event stream, which keeps proxies from closing an idle stream. */
 export const HEARTBEAT: Uint8Array = Buffer.from(":\n\n");
@@ -79,6 +91,25 @@ export function mayPass(fault: CallFault): boolean {
   const { status, retryAfterSeconds } = restFromCall(fault);
   if (status === 501) return false;
   return retryAfterSeconds !== undefined || outcomeOfFault(fault) === "system_error";
+}
+
+/** A sink for a leader's answer. One that cannot be decoded counts as a transient fault. */
+export function decodingSink<T>(
+  decode: (response: Uint8Array) => T,
+  use: (answer: T) => void,
+  fail: (fault: CallFault) => void,
+): CallSink {
+  const reply = (response: Uint8Array): void => {
+    let answer: T;
+    try {
+      answer = decode(response);
+    } catch (cause: unknown) {
+      fail({ code: GrpcCode.internal, reason: "INTERNAL", message: errorMessage(cause) });
+      return;
+    }
+    use(answer);
+  };
+  return { reply, fail };
 }
 
 /** The outcome of a run that failed before the method answered. */
@@ -128,6 +159,10 @@ function outcomeOf(response: InvocationResponse, { route, fn }: WatchTarget): Ru
   const data = resultDataOf(response);
   const event = Buffer.from(`event: result\nid: ${version}\ndata: ${data}\n\n`);
   const answer: Result = { kind: "result", event, digest: hash("sha256", data, "base64") };
+  if (headers[GRANT_HEADER] === "true") {
+    const grant = parseGrant(Buffer.from(response.payload ?? []).toString());
+    return { ...run, answer: { ...answer, grant } };
+  }
   return { ...run, answer, queried: queriedOf(headers[QUERIES_HEADER], run.isShareable) };
 }
 

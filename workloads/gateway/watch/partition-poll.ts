@@ -12,8 +12,9 @@ import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import { GrpcCode, type CallFault } from "#workloads/core/net/rest/index.ts";
 
 import type { ClassSubject } from "../routing/find-class.ts";
+import { OLD_MEMBER } from "./outcomes.ts";
 import type { WatchHost } from "./parts.ts";
-import { OLD_MEMBER, POLL_MS, POLL_RETRY, POLL_SPACING_MS } from "./watched-object.ts";
+import { POLL_MS, POLL_RETRY, POLL_SPACING_MS } from "./watched-object.ts";
 
 /** Receives what the polls of a class have learnt. */
 export interface PartitionNews {

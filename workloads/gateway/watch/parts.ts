@@ -15,6 +15,22 @@ export interface Failure {
   readonly response?: InvocationResponse;
 }
 
+/** A request to join, as the client has sent it. */
+export interface Joining {
+  readonly kind: "presence";
+  /** The client's secret. It keeps the member's id across connections. */
+  readonly session: string;
+  /** Rises with each connection of the session. */
+  readonly connection: number;
+  /** The first state, as JSON. */
+  readonly state: string;
+  /** Registers the listener for the client's later messages. */
+  readonly onMessage: (listener: (text: string) => void) => void;
+}
+
+/** What a client expects the method to grant. */
+export type Wish = { readonly kind: "feed"; readonly cursor: string } | Joining;
+
 /** A watch that the guard has admitted. */
 export interface WatchRequest {
   /** The request as the guard admitted it. It is checked again while the stream is open. */
@@ -25,6 +41,8 @@ export interface WatchRequest {
    * How long the client waits for the first result. If undefined, the timeout of a call applies.
    */
   readonly timeoutMs: number | undefined;
+  /** Present for a feed and for presence. */
+  readonly wish?: Wish | undefined;
 }
 
 /** The HTTP side of a watch. The hub calls at most one of the two methods, once. */

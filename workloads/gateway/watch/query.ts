@@ -39,6 +39,7 @@ interface Run {
   readonly number: number;
   readonly audience: Audience;
   readonly leaderVersion: number;
+  readonly startedAtMs: number;
   readonly namespace: string | undefined;
   readonly start: RunStart;
   cancel?: () => void;
@@ -119,6 +120,11 @@ export class Query implements Feed {
     for (const audience of this.#audiences.values()) this.#want(audience);
   }
 
+  /** Starts the runs that have waited for the leader's version. */
+  protected wake(): void {
+    this.#wakeAt(-Infinity);
+  }
+
   #want(audience: Audience): void {
     audience.wantedAfter = this.#runCount;
     audience.retryAtMs = -Infinity;
@@ -178,6 +184,7 @@ export class Query implements Feed {
       number: this.#runCount,
       audience,
       leaderVersion,
+      startedAtMs: nowMs,
       namespace: call.namespace,
       start: this.#live.start(),
     };
@@ -219,15 +226,18 @@ export class Query implements Feed {
     before?.stop();
   }
 
-  #deliver(audience: Audience, { number, leaderVersion }: Run, outcome: RunOutcome): void {
+  #deliver(audience: Audience, run: Run, outcome: RunOutcome): void {
+    const { number, leaderVersion, startedAtMs } = run;
     const leader = { before: leaderVersion, after: this.#object.version ?? leaderVersion };
     for (const [watcher, first] of audience.watchers) {
       if (number < first) continue;
       audience.watchers.set(watcher, number + 1);
-      watcher.offer(outcome, leader);
+      watcher.offer(outcome, leader, startedAtMs);
     }
     if (audience.watchers.size === 0 || number <= audience.wantedAfter) return;
-    if (outcome.version === leader.after) this.#due.delete(audience);
+    // A run that grants has read at the leader, and counts from its start.
+    const isGrant = outcome.answer.kind === "result" && outcome.answer.grant !== undefined;
+    if (isGrant || outcome.version === leader.after) this.#due.delete(audience);
     else this.#retry(audience);
   }
 }
@@ -246,4 +256,12 @@ function newAudience(): Audience {
     retryAtMs: -Infinity,
     retries: 0,
   };
+}
+
+/** The runs of a granting method. A change starts none: each lease decides when it needs one. */
+export class GrantQuery extends Query {
+  override wantAll(): void {
+    this.wake();
+    for (const watcher of this.watchers) watcher.lease?.objectChanged();
+  }
 }

@@ -1,7 +1,7 @@
 // An object that has watchers: one long poll at its leader, and the feeds that the poll wakes.
 import { fromBinary } from "@bufbuild/protobuf";
 
-import { backoffMs, errorMessage } from "#api/base/index.ts";
+import { backoffMs } from "#api/base/index.ts";
 import type { AwaitVersionResponse } from "#api/gen/oaas-stream_pb.ts";
 import {
   AwaitVersionRequestSchema,
@@ -9,9 +9,10 @@ import {
   Method,
 } from "#api/gen/oaas-stream_pb.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
-import { GrpcCode, type CallFault } from "#workloads/core/net/rest/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
 
 import type { CallSubject } from "../routing/resolve.ts";
+import { decodingSink, OLD_MEMBER } from "./outcomes.ts";
 import type { WatchHost } from "./parts.ts";
 import type { Watcher } from "./watcher.ts";
 
@@ -23,12 +24,6 @@ export const POLL_SPACING_MS = 50;
 export const POLL_RETRY = { baseMs: 100, maxMs: 5_000 };
 
 /** Ends a watch whose poll has reached an older release, so that its client tries again. */
-export const OLD_MEMBER: CallFault = {
-  code: GrpcCode.unavailable,
-  reason: "SHARD_NOT_READY",
-  message: "the class cannot be watched until its data pods are upgraded",
-};
-
 /** The address of a watched object. */
 export type ObjectAddress = Pick<CallSubject, "cls" | "namespace" | "partition" | "object">;
 
@@ -102,22 +97,17 @@ export class WatchedObject {
       isImpatient: this.#known !== undefined,
     };
     const before = this.#cancel;
-    const cancel = calls.callForItself(call, {
-      reply: (response) => this.#answered(response, startedAtMs),
-      fail: (fault) => this.#failed(fault),
-    });
+    const sink = decodingSink(
+      (response) => fromBinary(AwaitVersionResponseSchema, response),
+      (answer) => this.#answered(answer, startedAtMs),
+      (fault) => this.#failed(fault),
+    );
+    const cancel = calls.callForItself(call, sink);
     // A poll that has failed at once has already scheduled the next one.
     if (this.#cancel === before) this.#cancel = cancel;
   }
 
-  #answered(response: Uint8Array, startedAtMs: number): void {
-    let answer: AwaitVersionResponse;
-    try {
-      answer = fromBinary(AwaitVersionResponseSchema, response);
-    } catch (cause: unknown) {
-      this.#failed({ code: GrpcCode.internal, reason: "INTERNAL", message: errorMessage(cause) });
-      return;
-    }
+  #answered(answer: AwaitVersionResponse, startedAtMs: number): void {
     const hasChanged = answer.stamp !== this.#known?.stamp;
     this.#known = answer;
     this.#failures = 0;

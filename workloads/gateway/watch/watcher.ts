@@ -1,11 +1,17 @@
 // One client's watch: its permission, and its stream. The watcher never buffers a result. If the
 // client cannot take one, the watcher notes the miss and asks for a new run once the client can.
-import { restFault, restFromCall, type CallFault } from "#workloads/core/net/rest/index.ts";
+import {
+  GrpcCode,
+  restFault,
+  restFromCall,
+  type CallFault,
+} from "#workloads/core/net/rest/index.ts";
 
 import type { Admission } from "../access/guard.ts";
 import { TOKEN_EXPIRED } from "../access/outside-call.ts";
 import type { CallHead, GatewayCall } from "../calls/call.ts";
 import type { ResponseStream } from "../serve/exchange.ts";
+import { GrantLease, type Outlet, type StartDelivery } from "./grant-lease.ts";
 import type { Result, RunOutcome } from "./outcomes.ts";
 import { errorEvent, failureOf, HEARTBEAT, mayPass } from "./outcomes.ts";
 import type { EndReason, Failure, WatchClient, WatchHost, WatchRequest } from "./parts.ts";
@@ -21,6 +27,11 @@ export const RECHECK_MS = 15_000;
 const RECHECK_AGAIN_MS = 1_000;
 
 const LATE = failureOf(restFault(504, "TIMEOUT", "no first result in time"));
+const OTHER_GRANT: CallFault = {
+  code: GrpcCode.unavailable,
+  reason: "SHARD_NOT_READY",
+  message: "the method has granted something else meanwhile",
+};
 
 /** The operations that a watcher needs from the hub. */
 export interface WatcherOwner {
@@ -39,6 +50,8 @@ export interface LeaderVersions {
 
 /** One watch, from its request to the end of its stream. */
 export class Watcher {
+  /** Present if the client gets what the method grants, and not its results. */
+  readonly lease: GrantLease | undefined;
   readonly #host: WatchHost;
   readonly #owner: WatcherOwner;
   readonly #client: WatchClient;
@@ -65,6 +78,7 @@ export class Watcher {
     parts: { readonly host: WatchHost; readonly owner: WatcherOwner; readonly client: WatchClient },
     request: WatchRequest,
     target: WatchTarget,
+    startDelivery?: StartDelivery,
   ) {
     this.#host = parts.host;
     this.#owner = parts.owner;
@@ -79,6 +93,7 @@ export class Watcher {
     const defaultMs = parts.host.calls.options.requestTimeoutMs + callMs;
     this.#opensByMs = nowMs + (request.timeoutMs ?? defaultMs);
     this.#checkAtMs = nowMs + RECHECK_MS;
+    this.lease = startDelivery && new GrantLease(this.#outlet(), parts.host.clock, startDelivery);
   }
 
   /** The call of the method as this caller. */
@@ -99,14 +114,18 @@ export class Watcher {
    * client can.
    */
   checkReady(): boolean {
-    const isReady = this.#stream?.isBusy !== true && this.#isPermitted();
+    const isReady = this.#isReady();
     if (!isReady) this.#hasMissed = true;
     return isReady;
   }
 
   /** Sends the outcome of a run, unless the client already has it or a newer one. */
-  offer({ answer, version, isPassing }: RunOutcome, leader: LeaderVersions): void {
+  offer({ answer, version, isPassing }: RunOutcome, leader: LeaderVersions, startedAtMs = 0): void {
     if (this.#isEnded || (isPassing && this.isOpen)) return;
+    if (this.lease !== undefined && answer.kind === "result") {
+      this.lease.renew(answer.grant, startedAtMs);
+      return;
+    }
     this.#seenVersion ??= leader.before;
     if (version !== undefined && isBehind(version, this.#seenVersion, leader.after)) return;
     const isRepeated = answer.kind === "result" && answer.digest === this.#digest;
@@ -129,7 +148,9 @@ export class Watcher {
     else if (stream === undefined && nowMs >= this.#opensByMs) this.#fail(LATE);
     else if (stream?.isBusy === true && quietMs >= UNREAD_MS_MAX) this.#abort("unread");
     else if (stream?.isBusy === false && quietMs >= HEARTBEAT_MS) this.#write(stream, HEARTBEAT);
-    if (this.#isEnded || nowMs < this.#mayCheckAtMs) return;
+    if (this.#isEnded) return;
+    this.lease?.tick(nowMs);
+    if (nowMs < this.#mayCheckAtMs) return;
     if (nowMs >= this.#checkAtMs || !this.#isPermitted()) this.#check();
   }
 
@@ -144,6 +165,21 @@ export class Watcher {
     if (stream === undefined) this.refuse(refusal);
     else if (stream.isBusy) this.#abort("shutdown");
     else if (this.#end("shutdown")) stream.end();
+  }
+
+  #outlet(): Outlet {
+    return {
+      isReady: () => !this.#isEnded && this.#isReady(),
+      write: (event) => this.#send({ event, digest: "" }),
+      want: () => this.#owner.want(this),
+      fail: (fault) => this.#fail(failureOf(fault)),
+      refuse: (fault) => this.refuse(fault),
+      restart: () => this.shutDown(OTHER_GRANT),
+    };
+  }
+
+  #isReady(): boolean {
+    return this.#stream?.isBusy !== true && this.#isPermitted();
   }
 
   #hasExpired(): boolean {
@@ -188,12 +224,13 @@ export class Watcher {
   }
 
   #catchUp(): void {
+    if (!this.#isEnded) this.lease?.resume();
     if (this.#isEnded || !this.#hasMissed) return;
     this.#hasMissed = false;
     this.#owner.want(this);
   }
 
-  #send({ event, digest }: Result): void {
+  #send({ event, digest }: Pick<Result, "event" | "digest">): void {
     this.#stream ??= this.#client.open(() => this.#catchUp());
     if (this.#stream === undefined) {
       this.leave();
@@ -224,6 +261,7 @@ export class Watcher {
     if (this.#isEnded) return false;
     this.#isEnded = true;
     if (this.isOpen) this.#host.observer.ended(reason);
+    this.lease?.close();
     this.#owner.ended(this);
     return true;
   }

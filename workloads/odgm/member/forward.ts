@@ -102,6 +102,7 @@ const READS: ReadonlySet<Method> = new Set([
   Method.READ_STREAM,
   Method.READ_STREAMS,
   Method.READ_CHANGES,
+  Method.READ_FEED,
   Method.GET,
   Method.GET_VALUE,
   Method.LIST_VALUES,

@@ -84,6 +84,8 @@ export const LINK_REQUIREMENTS: Readonly<Record<Method, LinkRequirement>> = {
   [Method.READ_STREAM]: "certificate",
   [Method.READ_STREAMS]: "certificate",
   [Method.ASK_LEADER]: "certificate",
+  [Method.READ_FEED]: "certificate",
+  [Method.SYNC_PRESENCE]: "certificate",
   [Method.OPEN_SESSION]: "certificate",
   [Method.CLOSE_SESSION]: "certificate",
   [Method.GROUP]: "certificate",

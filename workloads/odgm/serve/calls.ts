@@ -42,9 +42,7 @@ import { checkNotErased } from "../shards/erasure.ts";
 import { readTables } from "../shards/objects.ts";
 import type { ReadWish, Shard } from "../shards/shard.ts";
 import { CallStreams } from "../watch/call-streams.ts";
-import { IndexPolls } from "../watch/index-polls.ts";
-import { LeaderPolls } from "../watch/leader-polls.ts";
-import { VersionPolls } from "../watch/version-polls.ts";
+import { isWatchMethod, WatchService } from "../watch/service.ts";
 import { answerRead, answerWrite, forCaller, type ObjectAccess } from "./answers.ts";
 import { answerChanges } from "./changes.ts";
 import { withClassRules, hiddenFromCaller } from "./class-state.ts";
@@ -64,8 +62,6 @@ import { RetryWaits } from "./retry-waits.ts";
 import { answerStaged, stagingToken } from "./staged-data.ts";
 import { answerSteps } from "./steps.ts";
 import { handleTraced } from "./traced-calls.ts";
-
-type WatchMethod = typeof Method.AWAIT_INDEXES | typeof Method.AWAIT_VERSION;
 
 /** Interval at which a waiting call tests whether the check of the member's clock has finished. */
 const CLOCK_WAIT_MS = 20;
@@ -96,9 +92,7 @@ export class Calls {
   readonly #decoding: DecodeSettings;
   readonly #invocations: Invocations;
   readonly #callers: Callers | undefined;
-  readonly #polls: LeaderPolls;
-  /** The servers of the polls of watches, by their method. */
-  readonly #watches: Readonly<Record<WatchMethod, Pick<VersionPolls, "answer">>>;
+  readonly #watches: WatchService;
   readonly #files: FileHost;
   readonly #draining = new AbortController();
   readonly #inspection: CallInspection;
@@ -133,11 +127,7 @@ export class Calls {
     const inspected = { ...parts, member, durable, queue, log, time: nodeTime };
     this.#inspection = new CallInspection(inspected, settings);
     this.census = new CallCensus(inspected);
-    this.#polls = new LeaderPolls(member, settings, nodeTime);
-    this.#watches = {
-      [Method.AWAIT_INDEXES]: new IndexPolls(this.#polls, nodeTime),
-      [Method.AWAIT_VERSION]: new VersionPolls(this.#polls, nodeTime),
-    };
+    this.#watches = new WatchService(member, settings, nodeTime);
     this.#streams = new CallStreams(member, settings, nodeTime);
     const secrets = new FileSecrets(settings.fileSecretsDir);
     this.#files = { member, settings, secrets, issuer, callers: parts.callers, read: this.#read };
@@ -158,7 +148,7 @@ export class Calls {
   /** Stops the background work. Calls that are waiting for a retry get one last attempt. */
   drain(): void {
     this.#waits.close();
-    this.#polls.close();
+    this.#watches.close();
     this.#streams.close();
     this.#draining.abort();
     this.#erasures.close();
@@ -216,7 +206,9 @@ export class Calls {
 
   /** Every case is authorized, either here or once per attempt in `#withRetries`. */
   #handle(call: DataCall, respond: Responder): Cancel {
-    switch (call.method) {
+    const { method } = call;
+    if (isWatchMethod(method)) return this.#watches.answer(method, this.#admit(call), respond);
+    switch (method) {
       case Method.GET:
       case Method.GET_VALUE:
       case Method.LIST_VALUES:
@@ -242,9 +234,6 @@ export class Calls {
         return this.#withRetries(call, respond, this.#lookUp);
       case Method.ASK_LEADER:
         return this.#withRetries(call, respond, (...one) => this.leaders.answer(...one));
-      case Method.AWAIT_INDEXES:
-      case Method.AWAIT_VERSION:
-        return this.#watches[call.method].answer(this.#admit(call), respond);
       case Method.READ_STREAM:
       case Method.READ_STREAMS:
         return this.#streams.answer(this.#admit(call), respond);
@@ -272,7 +261,8 @@ export class Calls {
       case Method.CLOSE_SESSION:
         return this.#session(this.#admit(call), respond);
       case Method.GROUP:
-        return void answerGroup(this.#member, this.#admit(call), respond);
+        answerGroup(this.#member, this.#admit(call), respond);
+        return undefined;
       case Method.MOVE_SLOTS:
         return answerMove(this.#member, this.#admit(call), respond);
       case Method.LIST_DEAD_LETTERS:

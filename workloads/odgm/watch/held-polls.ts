@@ -118,21 +118,21 @@ export class HeldPolls implements ChangeListener {
     try {
       this.#placement.checkPartition();
       this.#placement.checkObject(id);
-      const mark = this.#markOf(id);
+      const mark = markOf(this.#shard, id);
       for (const poll of polls) if (isExpired || poll.stamp !== mark.stamp) poll.answer(mark);
     } catch (cause: unknown) {
       for (const poll of polls) poll.fail(toFailure(cause));
     }
   }
+}
 
-  #markOf(id: string): ObjectMark {
-    // A listing returns the version as readers see it, with expiry applied, and this listing is
-    // short.
-    const page = { prefix: SYSTEM_ENTRY, after: undefined, limit: 1 };
-    const { version } = this.#shard.listValues(id, page);
-    const { reader } = this.#slots;
-    const record = version === 0 ? undefined : reader.get(objectKey(reader.number, id));
-    const content = record && `.${record.index}.${xxh3(record.value).toString(36)}`;
-    return { version, stamp: `${version}${content ?? ""}` };
-  }
+/** The version and stamp of an object in a shard with one writer. */
+export function markOf(shard: Shard, id: string): ObjectMark {
+  assert(shard.slots !== undefined, "a shard with one writer has slots");
+  // A listing returns the version as readers see it, with expiry applied, and this one is short.
+  const { version } = shard.listValues(id, { prefix: SYSTEM_ENTRY, after: undefined, limit: 1 });
+  const { reader } = shard.slots;
+  const record = version === 0 ? undefined : reader.get(objectKey(reader.number, id));
+  const content = record && `.${record.index}.${xxh3(record.value).toString(36)}`;
+  return { version, stamp: `${version}${content ?? ""}` };
 }

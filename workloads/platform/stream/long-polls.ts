@@ -8,4 +8,5 @@ export const LONG_POLLS: ReadonlySet<number> = new Set([
   Method.AWAIT_VERSION,
   Method.READ_STREAM,
   Method.READ_STREAMS,
+  Method.SYNC_PRESENCE,
 ]);

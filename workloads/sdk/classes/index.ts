@@ -5,6 +5,8 @@ export { changed } from "./api/changed.ts";
 export { getter, method, service, setter } from "./api/decorators.ts";
 export type { DurableOptions, MethodOptions } from "./api/decorators.ts";
 export { emit } from "./api/emit.ts";
+export { presence } from "./api/grants.ts";
+export type { Feed, Presence } from "../client/live-types.ts";
 export { index } from "./api/indexes.ts";
 export type { Index, IndexOptions } from "./api/indexes.ts";
 export { query } from "./api/query.ts";

@@ -4,10 +4,22 @@ export { connect, files, start, stream, watch } from "./connect.ts";
 export type { Client, ObjectOptions } from "./connect.ts";
 export { CallError } from "./errors.ts";
 export type { Issue, Thrown } from "./errors.ts";
+export { feed } from "./feed.ts";
 export { upload } from "./files.ts";
 export type { FileOptions, RemoteFiles, UploadOptions } from "./files.ts";
 export type { Upload } from "../classes/api/upload.ts";
 export type { ConnectOptions } from "./gateway.ts";
+export type {
+  Feed,
+  FeedPage,
+  Feeds,
+  Member,
+  Membership,
+  Memberships,
+  Presence,
+  PresenceOptions,
+} from "./live-types.ts";
+export { presence } from "./presence.ts";
 export type {
   CallHandle,
   CallOptions,

@@ -2,5 +2,9 @@
 // docs/reference/react.md is generated from it.
 "use client";
 
+export { useFeed } from "./use-feed.ts";
+export type { FollowedFeed } from "./use-feed.ts";
 export type { Followed } from "./use-followed.ts";
+export { usePresence } from "./use-presence.ts";
+export type { FollowedPresence } from "./use-presence.ts";
 export { useWatch } from "./use-watch.ts";

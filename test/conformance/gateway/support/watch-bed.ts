@@ -174,9 +174,14 @@ export class WatchBed {
 
   /** `main` names another build of the gateway. */
   async startGateway(main?: string): Promise<void> {
-    this.gateway = await startGatewayProgram(
+    this.gateway = await this.startGatewayAt(this.#ports[1] ?? 0, main);
+  }
+
+  /** Starts a gateway on this port, or on a free one for 0. The caller stops it. */
+  async startGatewayAt(port: number, main?: string): Promise<GatewayProgram> {
+    return await startGatewayProgram(
       [
-        ...["--listen", `127.0.0.1:${this.#ports[1]}`, "--tls-listen", "127.0.0.1:0"],
+        ...["--listen", `127.0.0.1:${port}`, "--tls-listen", "127.0.0.1:0"],
         ...["--server-cert-dir", this.#folder, "--routes", join(this.#folder, "routes.json")],
         ...["--public-listen", "127.0.0.1:0", "--tls-dir", this.grid.tlsDir(GATEWAY)],
         ...this.flags,

@@ -353,6 +353,8 @@ describe("the link", () => {
         "READ_STREAM",
         "READ_STREAMS",
         "ASK_LEADER",
+        "READ_FEED",
+        "SYNC_PRESENCE",
         "OPEN_SESSION",
         "CLOSE_SESSION",
         "GROUP",

@@ -174,8 +174,12 @@ const FILES: Paths = {
   },
 };
 
-function watchOf(operationId: string, summary: string): Paths[string] {
-  const description = 'Events `result` with `{"value"}`, until an `error`.';
+function watchOf(
+  operationId: string,
+  summary: string,
+  events = '`result` with `{"value"}`',
+): Paths[string] {
+  const description = `Events ${events}, until an \`error\`.`;
   const responses = { 200: { description, content: EVENTS }, ...CALL_ERRORS };
   return { post: { operationId, summary, requestBody: PAYLOAD, responses } };
 }
@@ -183,6 +187,16 @@ function watchOf(operationId: string, summary: string): Paths[string] {
 const STREAMS: Paths = {
   "/watches/{fn}": watchOf("watchStatelessMethod", "Stream the results of a stateless method"),
   "/objects/{oid}/watches/{fn}": watchOf("watchMethod", "Stream the results of a readonly method"),
+  "/objects/{oid}/feeds/{fn}": watchOf(
+    "followFeed",
+    "Follow the table that a method grants",
+    "`rows`",
+  ),
+  "/objects/{oid}/presence/{fn}": watchOf(
+    "joinPresence",
+    "Join the presence that a method grants",
+    "`joined`, `members` and `changes`",
+  ),
   "/objects/{oid}/streams/{fn}": {
     post: {
       operationId: "streamCall",

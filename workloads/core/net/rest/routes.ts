@@ -15,6 +15,8 @@
 //   /api/class/{cls}[/{pid}][/objects/{oid}]/http/{fn}         those that the method declares
 //   /api/class/{cls}[/{pid}][/objects/{oid}]/watches/{fn}      POST
 //   /api/class/{cls}[/{pid}]/objects/{oid}/streams/{fn}        POST
+//   /api/class/{cls}[/{pid}]/objects/{oid}/feeds/{fn}          POST
+//   /api/class/{cls}[/{pid}]/objects/{oid}/presence/{fn}       POST
 //   /api/class/{cls}[/{pid}]/objects/{oid}/changes             GET
 //   /api/class/{cls}[/{pid}]/objects/{oid}/entries             GET
 //   /api/class/{cls}[/{pid}]/objects/{oid}/entries/{key}       GET PUT DELETE
@@ -85,6 +87,12 @@ export type RestRoute = { readonly template: string; readonly verb: RestVerb } &
       readonly kind: "http-class" | "http-object";
       readonly scope: RestScope;
       /** The object id; empty for a call on the class. */
+      readonly object: string;
+      readonly fn: string;
+    }
+  | {
+      readonly kind: "feed" | "presence";
+      readonly scope: RestScope;
       readonly object: string;
       readonly fn: string;
     }
@@ -313,6 +321,13 @@ const CALL_PATHS: ReadonlyMap<string, typeof matchCall> = new Map([
   ["watches", matchWatch],
 ]);
 
+/** The routes of an object that name a method and answer with events, by their segment. */
+const STREAMING_KINDS: ReadonlyMap<string, "stream" | "feed" | "presence"> = new Map([
+  ["streams", "stream"],
+  ["feeds", "feed"],
+  ["presence", "presence"],
+]);
+
 function matchObjectPath({ method, scope, base, rest }: ClassPath): RouteMatch {
   const [object, part, name] = rest;
   const match = CALL_PATHS.get(part ?? "");
@@ -332,7 +347,8 @@ function matchObjectPath({ method, scope, base, rest }: ClassPath): RouteMatch {
   if (part === "erasure") return route({ kind: "erasure", template, verb, scope, object });
   if (part === "changes") return route({ kind: "changes", template, verb, scope, object });
   if (name === undefined) return route({ kind: "entries", template, verb, scope, object });
-  if (part === "streams") return route({ kind: "stream", template, verb, scope, object, fn: name });
+  const kind = STREAMING_KINDS.get(part);
+  if (kind !== undefined) return route({ kind, template, verb, scope, object, fn: name });
   if (part === "files") return route({ kind: "file", template, verb, scope, object, key: name });
   return route({ kind: "entry", template, verb, scope, object, key: name });
 }
@@ -364,7 +380,7 @@ function objectShape(rest: readonly string[]): ObjectShape | undefined {
   if (rest.length !== 3 || name === "") return undefined;
   if (part === "entries") return { suffix: "/entries/{key}", allow: "write" };
   if (part === "files") return { suffix: "/files/{key}", allow: "file" };
-  if (part === "streams") return { suffix: "/streams/{fn}", allow: "post" };
+  if (STREAMING_KINDS.has(part ?? "")) return { suffix: `/${part}/{fn}`, allow: "post" };
   return undefined;
 }
 

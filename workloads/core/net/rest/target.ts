@@ -49,6 +49,8 @@ const LAYOUTS: Readonly<Record<number, Layout>> = {
   [Method.INVOKE_OBJ]: { cls: 3, partition: 1, object: 7, objectNumber: 2, fn: 4 },
   [Method.AWAIT_INDEXES]: { cls: 1, partition: 2, object: NONE, objectNumber: NONE, fn: NONE },
   [Method.AWAIT_VERSION]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
+  [Method.READ_FEED]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
+  [Method.SYNC_PRESENCE]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
   [Method.ASK_LEADER]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
   [Method.SIGN_UPLOAD]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
   [Method.SIGN_DOWNLOAD]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },

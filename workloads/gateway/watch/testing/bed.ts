@@ -76,7 +76,7 @@ export function resultOf(value: unknown, version: number, isShareable = true) {
 
 /** One class, whose objects all have the same version. */
 export class WatchBed {
-  readonly time = new VirtualTimers();
+  readonly time: VirtualTimers;
   readonly hub: WatchHub;
   readonly runs: SeenRun[] = [];
   readonly logged: (LogFields & { readonly message: string })[] = [];
@@ -99,7 +99,8 @@ export class WatchBed {
   #stamp = 1;
   #pollRefusal: Reason | undefined;
 
-  constructor(route: ClassInit = {}, streamsMax = 1_000) {
+  constructor(route: ClassInit = {}, streamsMax = 1_000, time = new VirtualTimers()) {
+    this.time = time;
     this.route(route);
     const link = { inflight: 0, call: this.#receive };
     const record = (message: string, fields?: LogFields): void =>

@@ -22,10 +22,13 @@ export class TestClient implements Exchange {
   #isBusy = false;
   #onDrained: (() => void) | undefined;
   #onGone: (() => void) | undefined;
+  #onMessage: ((text: string) => void) | undefined;
 
   constructor(asked: {
     readonly object?: string;
     readonly body?: string;
+    /** Replaces "watches" in the path. */
+    readonly route?: "feeds" | "presence";
     /** A token or an API key. */
     readonly as?: string;
     readonly headers?: Fields;
@@ -33,7 +36,7 @@ export class TestClient implements Exchange {
     readonly changes?: "GET" | "HEAD";
   }) {
     this.method = asked.changes ?? "POST";
-    const stream = asked.changes === undefined ? "watches/get" : "changes";
+    const stream = asked.changes === undefined ? `${asked.route ?? "watches"}/get` : "changes";
     this.path = `/api/class/p.C/0/objects/${asked.object ?? "one"}/${stream}`;
     this.#body = asked.body ?? "";
     const credential = asked.as === undefined ? {} : { authorization: `Bearer ${asked.as}` };
@@ -42,17 +45,17 @@ export class TestClient implements Exchange {
 
   /** The values of the result events. */
   get values(): readonly unknown[] {
-    return this.#data("result").map((data) => (data as { readonly value: unknown }).value);
+    return this.dataOf("result").map((data) => (data as { readonly value: unknown }).value);
   }
 
   /** The versions of the change events. */
   get versions(): readonly number[] {
-    return this.#data("change").map((data) => (data as { readonly version: number }).version);
+    return this.dataOf("change").map((data) => (data as { readonly version: number }).version);
   }
 
   /** The data of the error event. */
   get error(): unknown {
-    return this.#data("error")[0];
+    return this.dataOf("error")[0];
   }
 
   /** Stops reading, so that the next write stays buffered in the gateway. */
@@ -67,6 +70,15 @@ export class TestClient implements Exchange {
 
   leave(): void {
     this.#onGone?.();
+  }
+
+  /** Sends a text, as on a channel of a socket. */
+  send(text: string): void {
+    this.#onMessage?.(text);
+  }
+
+  onMessage(listener: (text: string) => void): void {
+    this.#onMessage = listener;
   }
 
   readBody(bytesMax: number, done: (result: BodyResult) => void): void {
@@ -103,7 +115,8 @@ export class TestClient implements Exchange {
     this.#onGone = listener;
   }
 
-  #data(event: string): readonly unknown[] {
+  /** The data of the events with this name. */
+  dataOf(event: string): readonly unknown[] {
     const found = this.text.matchAll(
       new RegExp(`^event: ${event}\n(?:id: .*\n)?data: (.*)$`, "gm"),
     );

@@ -1,6 +1,8 @@
 // The field type for many rows. It only forwards to the rows of the running call (state/rows.ts).
+import type { Feed } from "../../client/live-types.ts";
 import { isRowKey } from "../state/row-keys.ts";
 import type { ListOptions, Row, Rows } from "../state/rows.ts";
+import { Granted } from "./grants.ts";
 
 const opened = new WeakMap<object, Rows>();
 
@@ -69,6 +71,18 @@ export class Table<T = unknown> {
   /** Returns the number of rows, without reading them. */
   async size(): Promise<number> {
     return await rowsOf(this).size();
+  }
+
+  /**
+   * Returned by a readonly method, lets its caller follow this table: first the stored rows, and
+   * then each added one. Editing or deleting a row makes the feed start again.
+   *
+   * With `last`, the feed starts with at most so many of the newest rows, up to 1,000. That is no
+   * permission: the caller may read the whole table. The method runs again while rows arrive, and a
+   * refusal ends the feed within five seconds. Throws {@link OaaSError} for an invalid `last`.
+   */
+  feed(options: { readonly last?: number | undefined } = {}): Feed<T> {
+    return new Granted(rowsOf(this).feed(options.last));
   }
 
   /** Always throws, because a table cannot be returned or nested in a value. */

@@ -178,7 +178,8 @@ async function addRows(draft: Draft, table: OpenTable & RowChanges): Promise<voi
   for (const key of deletes) draft.deletes.push(entryKeyOf(name, key));
   if (record === undefined && sets.size === 0 && rows.next === 0) return;
   if (record === undefined) draft.sets.set(name, { json: TABLE_MARKER, note: "" });
-  draft.records.set(name, { rows: await rows.size(), next: rows.next });
+  const count = await rows.size();
+  draft.records.set(name, { rows: count, next: rows.next, sum: rows.checksumAfter(table) });
 }
 
 function addBacklog(draft: Draft, table: OpenTable & RowChanges, later: Later["calls"]): void {

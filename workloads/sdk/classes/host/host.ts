@@ -26,11 +26,13 @@ import type { HostedClass, MethodCall, ObjectClass } from "./method-call.ts";
 import { refusalOfTarget } from "./method-call.ts";
 import { completedAnswer, completedFailure } from "./answers.ts";
 import { Attempt } from "./attempt.ts";
+import { grantAnswerOf, isGrantRun } from "./grants.ts";
 import { encodeResponse, HttpAnswer, requestOf } from "./http.ts";
 import { assertQueuedCalls, withSizes } from "./limits.ts";
 import { methodWorld, type Own } from "./method-world.ts";
 import { assertKnownMigrations, migrationsOf } from "../state/migrations.ts";
 import { bind, runBound, type Condition } from "../api/binding.ts";
+import { Granted } from "../api/grants.ts";
 import { indexesOf, indexWarnings } from "../api/indexes.ts";
 import { ObjectRef } from "../api/object-ref.ts";
 import { decodeArgument, decodePayload, encodeArgument, encodeResult } from "../state/payloads.ts";
@@ -266,8 +268,8 @@ async function callOnObject(
   const object = newObject(what);
   const isAlarm = ALARM_OPTION in call.options;
   const { stored, system, version } = await loadObject(world, ref, {
-    // A replica that lags might not list the alarm yet.
-    newest: isAlarm || what.isCondition === true,
+    // A replica that lags might not list the alarm yet, or still list a removed member.
+    newest: isAlarm || what.isCondition === true || isGrantRun(what),
     withoutRows: !Object.keys(object).some(isRowKey),
     isWriter: options.readonly !== true,
     carried,
@@ -372,7 +374,9 @@ function bindOwn(what: MethodCall, object: object, attempt: Attempt, own: Own | 
   });
 }
 
-function answerOf({ name, world, ref }: MethodCall, result: unknown): Answer {
+function answerOf(what: MethodCall, result: unknown): Answer {
+  const { name, world, ref } = what;
+  if (result instanceof Granted) return grantAnswerOf(what, result);
   if (result instanceof HttpAnswer) return result;
   return encodeResult(result, name, (message) => world.warn(message, ref));
 }

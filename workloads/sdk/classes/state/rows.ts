@@ -3,6 +3,8 @@
 // changes are found at the end by comparing texts, so a row that was changed in place is written
 // too.
 import { errorMessage } from "#api/base/index.ts";
+import { FEED_LAST_MAX, type FeedGrant } from "#api/workload/oaas/calls/grants.ts";
+import { addHashes, rowHashOf } from "#workloads/core/grid/feeds/index.ts";
 import { compareText } from "#workloads/core/grid/store/index.ts";
 
 import type { EntryPage, EntryRange, EntryState } from "../../object-client.ts";
@@ -159,6 +161,31 @@ export class Rows {
     // The count can fall below 0: a row written over REST is not counted, but a method can delete
     // it.
     return Math.max(0, size);
+  }
+
+  /** The checksum of the table after these changes. `size` must have read the former rows. */
+  checksumAfter({ sets, deletes }: RowChanges): number | undefined {
+    const { rows, sum } = this.#start.record;
+    if (sets.size + deletes.length === 0) return sum;
+    // Rows that were written without a checksum count as 1, which only tells them from no rows.
+    let checksum = sum ?? rows;
+    for (const key of [...sets.keys(), ...deletes]) {
+      const hashOf = (row: Encoded | undefined): number =>
+        row === undefined ? 0 : rowHashOf({ key: entryKeyOf(this.#name, key), ...row });
+      checksum = addHashes(checksum, hashOf(sets.get(key)) - hashOf(this.#before.get(key)));
+    }
+    return checksum;
+  }
+
+  /** The grant of this table's feed. Throws while the table has rows that are no entries yet. */
+  feed(last: number | undefined): FeedGrant {
+    const table = this.#name;
+    if (last !== undefined && !(Number.isInteger(last) && last >= 0 && last <= FEED_LAST_MAX)) {
+      throw new OaaSError(`table ${table}: last must be a whole number from 0 to ${FEED_LAST_MAX}`);
+    }
+    if (this.#start.waiting.size === 0) return { kind: "feed", table, last };
+    const fix = "call a writing method of the object until its rows are stored";
+    throw new OaaSError(`table ${table} has no feed while it is migrated from a field: ${fix}`);
   }
 
   /** Called when the method has returned. Later writes throw, because they would be lost. */

@@ -1,12 +1,13 @@
 // The entry `$oaas`, in which the host keeps what it knows about an object beside its fields:
 //
 //   {"alarms":{"expire":"ID"},"migrations":2,
-//    "tables":{"log":{"rows":"000007","next":"000000000009"}}}
+//    "tables":{"log":{"rows":"000007","next":"000000000009","sum":"5d41402abc4b"}}}
 //
 // Empty parts are left out, and an object with nothing to record has no such entry. The numbers of
 // a table have a fixed width, so that an append has the same size however long the table is.
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { ROWS_MAX } from "#api/workload/oaas/classes/tables.ts";
+import { parseChecksum, renderChecksum } from "#workloads/core/grid/feeds/index.ts";
 
 import type { ObjectState } from "../../object-client.ts";
 import type { Alarms } from "./alarms.ts";
@@ -28,6 +29,8 @@ export interface TableRecord {
   readonly rows: number;
   /** The number of the next key of `push`. */
   readonly next: number;
+  /** The checksum of the rows, for feeds. An import and an older release leave it out. */
+  readonly sum?: number | undefined;
   readonly backlog?: BacklogRecord | undefined;
 }
 
@@ -61,9 +64,14 @@ export function parseSystemEntry(stored: ObjectState | undefined): SystemEntry {
 /** The JSON of the entry; undefined if the object needs none. */
 export function encodeSystemEntry(entry: SystemEntry): string | undefined {
   const { alarms, migrations, tables, isDestroyed, others } = entry;
-  const records = [...tables].map(([name, { rows, next, backlog }]): [string, object] => [
+  const records = [...tables].map(([name, { rows, next, sum, backlog }]): [string, object] => [
     name,
-    { rows: String(rows).padStart(String(ROWS_MAX).length, "0"), next: pushKeyOf(next), backlog },
+    {
+      rows: String(rows).padStart(String(ROWS_MAX).length, "0"),
+      next: pushKeyOf(next),
+      sum: sum === undefined ? undefined : renderChecksum(sum),
+      backlog,
+    },
   ]);
   const json = JSON.stringify({
     ...others,
@@ -76,8 +84,8 @@ export function encodeSystemEntry(entry: SystemEntry): string | undefined {
 }
 
 function parseTableRecord(json: unknown): TableRecord {
-  const { rows, next, backlog } = partsOf(json);
-  const record = { rows: parseCount(rows), next: parseCount(next) };
+  const { rows, next, sum, backlog } = partsOf(json);
+  const record = { rows: parseCount(rows), next: parseCount(next), sum: parseChecksum(sum) };
   if (!isPlainObject(backlog)) return record;
   const { moved, skipped } = backlog;
   const keys = Array.isArray(skipped) ? skipped.map(String) : [];

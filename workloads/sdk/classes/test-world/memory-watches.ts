@@ -26,8 +26,8 @@ export class MemoryWatches {
     for (const listener of this.#listeners) listener(change);
   }
 
-  /** Yields the current answer, and then each different one. Throws what a run throws. */
-  async *follow({ object, run }: WatchedCall): AsyncGenerator<Answer, void> {
+  /** Yields the current answer, and another after each change. Throws what a run throws. */
+  async *follow({ object, run }: WatchedCall, signal?: AbortSignal): AsyncGenerator<Answer, void> {
     /** The classes that have changed since the last run began, and whether the rest has. */
     const changed = { classes: new Set<string>(), isOwn: false };
     let wake: (() => void) | undefined;
@@ -37,13 +37,12 @@ export class MemoryWatches {
       wake?.();
     };
     this.#listeners.add(listener);
+    signal?.addEventListener("abort", () => listener(undefined));
     try {
-      for (let last: string | undefined; ;) {
+      while (signal?.aborted !== true) {
         Object.assign(changed, { classes: new Set(), isOwn: false });
         const answer = await run();
-        const text = JSON.stringify([String(answer.payload), answer.headers?.[TYPE_NOTE]]);
-        if (text !== last) yield answer;
-        last = text;
+        yield answer;
         const queried = parseQueried(answer.headers?.[QUERIES_HEADER] ?? "[]") ?? [];
         const isStale = (): boolean =>
           changed.isOwn || queried.some(({ cls }) => changed.classes.has(cls));
@@ -55,7 +54,12 @@ export class MemoryWatches {
   }
 }
 
-/** The values of the answers. */
+/** The values of the answers, without repetitions. */
 export async function* resultsOf(answers: AsyncIterable<Answer>): AsyncGenerator<unknown, void> {
-  for await (const { payload, headers } of answers) yield decodePayload(String(payload), headers);
+  let last: string | undefined;
+  for await (const { payload, headers } of answers) {
+    const text = JSON.stringify([String(payload), headers?.[TYPE_NOTE]]);
+    if (text !== last) yield decodePayload(String(payload), headers);
+    last = text;
+  }
 }

@@ -5,11 +5,13 @@ import type { DurableCalls } from "#api/oaas/v1alpha1/durable-calls.ts";
 import type { KeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
 import { parseFields } from "#api/workload/oaas/calls/json-fields.ts";
 import { INTERRUPT_FUNCTION } from "#api/workload/oaas/calls/marks.ts";
+import { GRANT_RUN } from "#api/workload/oaas/calls/grants.ts";
 import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 import { parseId, type ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import type { ChunkBatch } from "#workloads/core/grid/streams/index.ts";
 
+import type { FeedPage, Membership, PresenceOptions } from "../../client/live-types.ts";
 import { ObjectError } from "../../errors.ts";
 import type {
   Batch,
@@ -36,13 +38,14 @@ import { ALARM_OPTION } from "../state/alarms.ts";
 import { decodePayload, encodeArgument } from "../state/payloads.ts";
 import { MemoryCalls } from "./memory-calls.ts";
 import { memoryUpload, memoryUrl } from "./memory-files.ts";
+import { MemoryGrants, type GrantingCall } from "./memory-grants.ts";
 import { errorForMethod, errorForTest, MemoryMethods } from "./memory-methods.ts";
 import { MemoryObjects } from "./memory-objects.ts";
 import { findInMemory } from "./memory-queries.ts";
 import { MemorySends } from "./memory-sends.ts";
 import { MemoryStreams } from "./memory-streams.ts";
 import { startTimers, type TimersHost } from "./memory-timers.ts";
-import { MemoryWatches, resultsOf } from "./memory-watches.ts";
+import { MemoryWatches, resultsOf, type WatchedCall } from "./memory-watches.ts";
 import { actAs, callerFor, classCaller, parseTestCaller, type TestCaller } from "./test-callers.ts";
 
 export type { TestCaller };
@@ -112,6 +115,7 @@ export class TestWorld implements HostWorld {
   readonly #sends = new MemorySends(this.#calls, (error) => this.#clock.fail(errorForTest(error)));
   readonly #streams = new MemoryStreams();
   readonly #watches = new MemoryWatches();
+  readonly #grants = new MemoryGrants(this.#objects);
   readonly #warnings = new Warnings();
 
   /**
@@ -160,7 +164,7 @@ export class TestWorld implements HostWorld {
    * Returns a view whose calls run as this caller; undefined is anonymous. No rules are evaluated.
    * Throws if the id is not of the form "ISSUER:SUBJECT".
    */
-  as(who: TestCaller | undefined): Pick<TestWorld, "object" | "watch"> {
+  as(who: TestCaller | undefined): Pick<TestWorld, "object" | "watch" | "feed" | "presence"> {
     const actor = { caller: who === undefined ? undefined : parseTestCaller(who) };
     const world: World = {
       read: (ref, options) => this.read(ref, options),
@@ -179,6 +183,8 @@ export class TestWorld implements HostWorld {
     return {
       object: (cls, id) => new ObjectProxy(ObjectRef.from(cls, 0, id), world),
       watch: (...watched) => actAs(actor, () => this.watch(...watched)),
+      feed: (...followed) => actAs(actor, () => this.feed(...followed)),
+      presence: (...joined) => actAs(actor, () => this.presence(...joined)),
     };
   }
 
@@ -194,13 +200,51 @@ export class TestWorld implements HostWorld {
     method: string,
     argument?: unknown,
   ): AsyncGenerator<unknown, void> {
-    return resultsOf(this.#follow(ObjectRef.from(cls, 0, id), method, argument));
+    const watched = this.#watched(ObjectRef.from(cls, 0, id), method, argument, "true");
+    return resultsOf(this.#watches.follow(watched));
   }
 
-  /** The answers of a watched method, for the caller of this moment. */
-  #follow(ref: ObjectRef, method: string, argument: unknown): AsyncGenerator<Answer, void> {
+  /**
+   * Yields the pages of the feed that a method grants, as a client's `feed` does. `next()` waits
+   * for new rows, and rejects if the method refuses.
+   */
+  feed(
+    cls: string,
+    id: string,
+    method: string,
+    argument?: unknown,
+  ): AsyncGenerator<FeedPage<unknown>, void> {
+    return this.#grants.feed(this.#granting(ObjectRef.from(cls, 0, id), method, argument));
+  }
+
+  /**
+   * Returns a membership in the presence that a method grants, as a client's `presence` does. It
+   * begins when it is first read, and ends with the loop or when the method refuses. No rate or
+   * number of members is limited.
+   */
+  presence(
+    cls: string,
+    id: string,
+    method: string,
+    argument?: unknown,
+    options: PresenceOptions<unknown, unknown> = {},
+  ): Membership<unknown, unknown> {
+    return this.#grants.presence(
+      this.#granting(ObjectRef.from(cls, 0, id), method, argument),
+      options,
+    );
+  }
+
+  #granting(ref: ObjectRef, method: string, argument: unknown): GrantingCall {
+    const watched = this.#watched(ref, method, argument, GRANT_RUN);
+    const answers: GrantingCall["answers"] = (signal) => this.#watches.follow(watched, signal);
+    return { object: this.#keyOf(ref), method, answers };
+  }
+
+  /** A watched method, for the caller of this moment. */
+  #watched(ref: ObjectRef, method: string, argument: unknown, watchOption: string): WatchedCall {
     const given = encodeArgument(argument, method, (message) => this.warn(message, ref));
-    const options = { ...given.options, [WATCH_OPTION]: "true" };
+    const options = { ...given.options, [WATCH_OPTION]: watchOption };
     const caller = callerFor(this.namespace, ref.cls);
     const watched = { payload: given.payload, options, ref, method, caller, isNested: false };
     const object = this.#keyOf(ref);
@@ -211,7 +255,7 @@ export class TestWorld implements HostWorld {
       return outcome.answer;
     };
     const isStateless = this.#methods.isStateless(ref.cls, method);
-    return this.#watches.follow({ object: isStateless ? undefined : object, run });
+    return { object: isStateless ? undefined : object, run };
   }
 
   /**

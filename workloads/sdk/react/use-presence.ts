@@ -1,0 +1,91 @@
+// The hook for presence.
+import { useEffect, useRef } from "react";
+
+import type {
+  BroadcastOf,
+  Member,
+  Membership,
+  PresenceOptions,
+  StateOf,
+  WithOptions,
+} from "../client/live-types.ts";
+import { encodePresence, presence } from "../client/presence.ts";
+import type { Remote, Untyped } from "../client/remote.ts";
+import { useFollowed, usePerSubject } from "./use-followed.ts";
+
+/** The state of {@link usePresence}. `set` and `broadcast` stay the same between renders. */
+export interface FollowedPresence<State, Broadcast> extends Pick<
+  Membership<State, Broadcast>,
+  "set" | "broadcast"
+> {
+  /** The other members. It is empty until the component has joined, and after a final failure. */
+  readonly others: readonly Member<State>[];
+  /** Why the membership has ended, usually a `CallError`. Temporary failures are retried. */
+  readonly error: Error | undefined;
+}
+
+type Options<State, Broadcast> = Omit<PresenceOptions<State, Broadcast>, "signal">;
+
+const NO_MEMBERS: readonly Member<never>[] = [];
+
+/**
+ * Joins the presence that a method grants while the component is mounted, and renders the other
+ * members. Takes its arguments like {@link useWatch}, followed by the first `state` and
+ * `onBroadcast`, of which the newest render's is called.
+ *
+ * @example
+ * ```ts
+ * import { connect, type Presence } from "oaas/client";
+ * import { usePresence } from "oaas/react";
+ *
+ * const client = connect({ url: "http://localhost:8080" });
+ * const room = client.object<{ enter(): Presence<{ typing: boolean }> }>("chat.Room", "lobby");
+ *
+ * export function Typists() {
+ *   const { others } = usePresence(room, "enter", undefined, { onBroadcast: console.log });
+ *   return others.flatMap(({ user, state }) => (state?.typing ? [user] : [])).join();
+ * }
+ * ```
+ */
+export function usePresence<R extends object, Method extends keyof R & string>(
+  object: R | undefined,
+  method: Method,
+  ...[argument, given]: WithOptions<
+    R[Method],
+    Omit<PresenceOptions<StateOf<R[Method]>, BroadcastOf<R[Method]>>, "signal">
+  >
+): FollowedPresence<StateOf<R[Method]>, BroadcastOf<R[Method]>> {
+  const options = (given ?? {}) as Options<unknown, unknown>;
+  const newest = useRef(options);
+  useEffect(() => void (newest.current = options));
+  const subject = { hook: "usePresence", object, method, argument };
+  const own = usePerSubject(subject, () => ownPartOf(options.state));
+  const { data, error } = useFollowed(subject, (signal) => {
+    const onBroadcast: Options<unknown, unknown>["onBroadcast"] = (...received) =>
+      newest.current.onBroadcast?.(...received);
+    const join = presence(object as Remote<Untyped>)[method];
+    own.membership = join?.(argument, { state: own.state, onBroadcast, signal });
+    return own.membership as AsyncIterable<readonly Member<StateOf<R[Method]>>[]>;
+  });
+  const others = error === undefined ? (data ?? NO_MEMBERS) : NO_MEMBERS;
+  return { others, error, set: own.set, broadcast: own.broadcast };
+}
+
+interface OwnPart extends Pick<Membership<unknown, unknown>, "set" | "broadcast"> {
+  /** The last state, with which each mounting joins. */
+  state: unknown;
+  /** That of the newest mounting. */
+  membership?: Membership<unknown, unknown> | undefined;
+}
+
+function ownPartOf(state: unknown): OwnPart {
+  const own: OwnPart = {
+    state,
+    set: (next) => {
+      own.state = JSON.parse(encodePresence("the state", next));
+      own.membership?.set(next);
+    },
+    broadcast: (message) => own.membership?.broadcast(message) ?? false,
+  };
+  return own;
+}
