@@ -99,7 +99,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     id: "replay-unordered",
     breaks: "A race has another winner in a retry.",
     file: "workloads/sdk/classes/host/steps/delivery.ts",
-    find: "other.number <= number",
+    find: "other.number === number ? other.rank <= rank : other.number < number",
     replace: "true",
     killers: [story("retried-race")],
   },

@@ -45,6 +45,11 @@ export type TaskRole = (typeof ROLES)[number];
 export interface StepFacts {
   /** The step's position in the order in which the call's steps completed, from 1. */
   readonly number?: number | undefined;
+  /**
+   * Set if the task has ended during a replay, and shares the `number` of the result before it.
+   * It orders the results of one number.
+   */
+  readonly rank?: number | undefined;
   /** The step's start and end times, by the runner's clock. */
   readonly startedAtMs?: number | undefined;
   readonly endedAtMs?: number | undefined;
@@ -103,6 +108,7 @@ export function parseStepRecord(bytes: Uint8Array): StepRecord | undefined {
     note,
     json,
     number: countOf(facts["number"]),
+    rank: countOf(facts["rank"]),
     startedAtMs: countOf(facts["startedAtMs"]),
     endedAtMs: countOf(facts["endedAtMs"]),
     step: textOf(facts["step"]),

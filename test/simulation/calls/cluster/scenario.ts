@@ -110,7 +110,9 @@ async function settle(client: Client, faults: Faults, history: History): Promise
       const free = await Promise.all(used.map((object) => client.isFree(object)));
       history.listed = await client.listed();
       for (const object of used) history.objects[object] = await client.stored(object);
-      const isQuiet = activity() === before && faults.active === 0;
+      // A call whose client has gone may have ticked a new object meanwhile.
+      const isKnown = objectsOf(history.runs).length === used.length;
+      const isQuiet = isKnown && activity() === before && faults.active === 0;
       return (
         isQuiet && !free.includes(false) && history.listed.every(({ state }) => state === "dead")
       );

@@ -6,15 +6,18 @@
 // one.
 import { setImmediate } from "node:timers";
 
+import type { StepFacts } from "#api/workload/oaas/calls/step-records.ts";
+
 interface Result {
   readonly number: number;
+  readonly rank: number;
   /** Set when the result is recorded. Until then, results with higher numbers wait. */
   deliver: (() => void) | undefined;
 }
 
 /** The results of one attempt that wait for their turn. */
 export class Delivery {
-  /** Sorted by number, and equal numbers by arrival. */
+  /** Sorted by number, then by rank, and then by arrival. */
   readonly #results: Result[] = [];
   readonly #holdOf: (number: number) => Promise<unknown> | undefined;
   #isScheduled = false;
@@ -32,10 +35,13 @@ export class Delivery {
     return this.#isScheduled;
   }
 
-  /** Settles like `recorded`, when all waiting results with lower numbers are delivered. */
-  async inOrder<T>(number: number, recorded: Promise<T>): Promise<T> {
-    const result: Result = { number, deliver: undefined };
-    const at = this.#results.findLastIndex((other) => other.number <= number);
+  /** Settles like `recorded`, when all waiting results before it are delivered. */
+  async inOrder<T>(place: Pick<StepFacts, "number" | "rank">, recorded: Promise<T>): Promise<T> {
+    const { number = 0, rank = 0 } = place;
+    const result: Result = { number, rank, deliver: undefined };
+    const at = this.#results.findLastIndex((other) =>
+      other.number === number ? other.rank <= rank : other.number < number,
+    );
     this.#results.splice(at + 1, 0, result);
     try {
       return await recorded;

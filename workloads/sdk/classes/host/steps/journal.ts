@@ -62,6 +62,7 @@ export class Journal {
   #resultBytes = 0;
   #bytes = 0;
   #lastNumber = 0;
+  #lastRank = 0;
   /** The records that `stage` has taken, until `add` or `flush` begins to store them. */
   readonly #staged: StoredRecord[] = [];
   /** The write of staged records, which later records must await. Unset when it has succeeded. */
@@ -87,6 +88,7 @@ export class Journal {
       this.#count += 1;
       this.#bytes += Buffer.byteLength(name) + bytes.length;
       this.#lastNumber = Math.max(this.#lastNumber, record.number ?? 0);
+      this.#lastRank = Math.max(this.#lastRank, record.rank ?? 0);
       if (!isResult(record)) continue;
       this.#names.add(name);
       this.#resultBytes += Buffer.byteLength(name) + resultBytesOf(record);
@@ -113,6 +115,11 @@ export class Journal {
   /** The completion number of a step that has just ended. */
   nextNumber(): number {
     return (this.#lastNumber += 1);
+  }
+
+  /** The rank of a step that has just ended, and takes the number of an earlier one. */
+  nextRank(): number {
+    return (this.#lastRank += 1);
   }
 
   reach(name: string): void {

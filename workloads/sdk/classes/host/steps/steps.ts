@@ -142,7 +142,10 @@ export class Steps {
 
   /** Resolves when the method has got all results that exist now. */
   delivered(): Promise<void> {
-    return this.#delivery.inOrder(this.journal.lastNumber, Promise.resolve());
+    return this.#delivery.inOrder(
+      { number: this.journal.lastNumber, rank: Infinity },
+      Promise.resolve(),
+    );
   }
 
   /** Records the failures that a waiting workflow has got, so that no wake-up tries them again. */
@@ -408,11 +411,11 @@ export class Steps {
     const isOlder = record !== undefined && record.number === undefined;
     const failure = isOlder ? undefined : this.failures.replay(task);
     const end = failure ?? record;
-    const number = (failure?.record ?? record)?.number ?? 0;
-    this.replay.reach(task, end && number);
+    const place: StepFacts = failure?.record ?? record ?? {};
+    this.replay.reach(task, end && (place.number ?? 0));
     if (record?.role === "readonly" && task.around && task.call)
       task.around.replayedRead = task.call.method;
-    return end && this.#delivery.inOrder(number, Promise.resolve(end));
+    return end && this.#delivery.inOrder(place, Promise.resolve(end));
   }
 
   async #execute(task: Task): Promise<StepRecord | StepFailure> {
@@ -447,15 +450,17 @@ export class Steps {
     );
     if ("error" in settled && settled.error instanceof Halt) throw settled.error;
     this.openTasks.delete(task);
-    // A task that was added before recorded ones is delivered before them in every attempt.
-    const number = this.replay.isBehind ? this.replay.lastDelivered : this.journal.nextNumber();
+    // A task that was added between recorded ones is delivered there in every attempt.
+    const place = this.replay.isBehind
+      ? { number: this.replay.lastDelivered, rank: this.journal.nextRank() }
+      : { number: this.journal.nextNumber() };
     const failure = "error" in settled ? failureOf(settled.error, task.site) : undefined;
     const times = { startedAtMs, endedAtMs: Date.now() };
-    const facts = { ...factsOf(task), number, ...times, failure };
+    const facts = { ...factsOf(task), ...place, ...times, failure };
     // The timer pauses, so that the method cannot time out before a finished effect is recorded.
     const recorded = this.#record(task, name, settled, facts).finally(this.#run.pause());
     return await this.#delivery.inOrder(
-      number,
+      place,
       recorded.finally(() => this.#running.delete(task)),
     );
   }
