@@ -81,9 +81,12 @@ afterAll(async () => {
 
 it("a class that uses sharp runs from its image", async () => {
   expect(await oaas("build")).toMatchObject({ code: 0, stderr: "" });
-  const context = { project: join(project, ".oaas/build"), home, shell };
+  const context = { project: join(project, ".oaas/build"), home, shell, hasAddons: true };
   image = await loadProjectImage(world.cluster, "gallery", context);
-  expect(await deploy(image)).toMatchObject({ code: 0 });
+  expect(await deploy(image)).toMatchObject({
+    code: 0,
+    stderr: expect.not.stringContaining("error"),
+  });
   expect(await shrink()).toEqual({ height: 10, pixel: [255, 0, 0], count: 1 });
 }, 420_000);
 

@@ -1,9 +1,12 @@
 // Stands in for `docker build` and `docker push` of a user's project, because the tests have no
 // container engine. Each stage runs in a folder, and this machine's Node replaces the base.
-import { cp, mkdtemp, readFile } from "node:fs/promises";
+import { cp, mkdtemp, readdir, readFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 
 import type { Cluster } from "#hack/cluster/index.ts";
+import { check } from "#hack/cluster/run.ts";
+import { hostRunner } from "#hack/cluster/run-host.ts";
+import { parseLdd } from "#hack/images/base-layer.ts";
 
 import { loadToolImage } from "./tool-image.ts";
 
@@ -14,6 +17,8 @@ export interface ImageProject {
   readonly project: string;
   /** A temporary folder for the stages and the archive. */
   readonly home: string;
+  /** The image needs the system libraries of its native packages. */
+  readonly hasAddons?: boolean;
   /** Runs a command line in a folder, and throws if it fails. */
   shell(text: string, cwd: string): Promise<unknown>;
 }
@@ -24,6 +29,7 @@ export async function loadProjectImage(
   name: string,
   source: ImageProject,
 ): Promise<string> {
+  const { hasAddons = false } = source;
   const dockerfile = await readFile(join(source.project, "Dockerfile"), "utf8");
   const declared: { user?: string; entrypoint?: readonly string[] } = {};
   const stages = new Map<string, string>();
@@ -44,9 +50,18 @@ export async function loadProjectImage(
   }
   const programs = [process.execPath];
   const links = { "bin/node": process.execPath };
-  const image = { name, programs, links, appFolder, ...declared };
+  const files = hasAddons ? await systemLibrariesOf(appFolder) : [];
+  const image = { name, programs, files, links, appFolder, ...declared };
   // The image differs with every change of the project, so its archive is not kept.
   return await loadToolImage(cluster, image, source.home);
+}
+
+/** The libraries of this machine that the addons in a folder need, which Debian's base has too. */
+async function systemLibrariesOf(folder: string): Promise<readonly string[]> {
+  const names = await readdir(folder, { recursive: true });
+  const addons = names.filter((name) => name.endsWith(".node")).map((name) => join(folder, name));
+  const { stdout } = await check(hostRunner, ["ldd", ...addons]);
+  return parseLdd(stdout).filter((library) => !library.startsWith(folder));
 }
 
 async function copy(
