@@ -47,6 +47,10 @@ export async function encodeResponse(
   if (response.headers.has("set-cookie")) {
     world.warn(`${method} sets a cookie, which the gateway drops: use a token in the URL`, ref);
   }
+  if (/^text\/event-stream\b/i.test(response.headers.get("content-type") ?? "")) {
+    const fix = "to stream, call emit in a method without the option http";
+    world.warn(`${method} returns an event stream, which is sent only at its end: ${fix}`, ref);
+  }
   if (response.status < 200) throw new Error(`${method} has returned a Response without a status`);
   const chunks: Uint8Array[] = [];
   let bytes = 0;

@@ -373,6 +373,19 @@ describe("an http method", () => {
     expect(world.lines.map(({ message }) => message).join()).toContain("run sets a cookie");
   });
 
+  it.each([
+    ["text/event-stream", 1],
+    ["Text/Event-Stream; charset=utf-8", 1],
+    ["text/plain", 0],
+  ])("that returns %s gets %d warnings of buffering", async (type, count) => {
+    const respond = () => new Response("data: 1\n\n", { headers: { "content-type": type } });
+    const { world, item } = open(respond, { http: ["POST"] });
+    const response = (await item.invoke("run", post(""))) as Response;
+    expect(await response.text()).toBe("data: 1\n\n");
+    const isWarning = /run returns an event stream.*emit/;
+    expect(world.lines.filter(({ message }) => isWarning.test(message))).toHaveLength(count);
+  });
+
   it("commits with any status, but not with a body that is too large", async () => {
     const { item, notes } = open(
       async function (_self, request: Request) {
