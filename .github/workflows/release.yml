@@ -70,6 +70,7 @@ jobs:
           # The file of the package has the same name as that of the chart.
           cp .build/package/*.tgz .build/oaas-npm.tgz
           npm run package -- --framework --out .build/framework
+          npm run package -- --client --out .build/client
       - name: Publish the chart and the files
         env:
           GH_TOKEN: ${{ github.token }}
@@ -78,7 +79,7 @@ jobs:
           helm push .build/release/*.tgz "oci://ghcr.io/${GITHUB_REPOSITORY,,}/charts"
           gh release create "$GITHUB_REF_NAME" --verify-tag --notes "See CHANGELOG.md." \
             .build/release/*.{yaml,tgz} .build/release.tar.gz .build/oaas-npm.tgz \
-            .build/framework/*.tgz
+            .build/framework/*.tgz .build/client/*.tgz
 
   # A job of its own can be repeated alone, and runs no dependency with the right to publish.
   npm:

@@ -193,7 +193,7 @@ export function packedManifest(
   const dependencies = versions.filter(([name]) => !contents.optionalPeers.test(name));
   const peers = versions.filter(([name]) => contents.optionalPeers.test(name));
   const exported = entriesOf(manifest, contents).map(([entry, file]) => [
-    entry,
+    contents.renamed?.[entry] ?? entry,
     { types: file.replace(/\.ts$/, ".d.ts"), default: javaScriptOf(file) },
   ]);
   return {
@@ -209,7 +209,9 @@ export function packedManifest(
     ),
     bin: Object.fromEntries(contents.commands.map((name) => [name, `bin/${name}.mjs`])),
     dependencies: Object.fromEntries(dependencies),
-    peerDependencies: Object.fromEntries(peers.map(([name, version]) => [name, `^${version}`])),
+    peerDependencies: Object.fromEntries(
+      peers.map(([name, version]) => [name, contents.peerRanges?.[name] ?? `^${version}`]),
+    ),
     peerDependenciesMeta: Object.fromEntries(peers.map(([name]) => [name, { optional: true }])),
   };
 }

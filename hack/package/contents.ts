@@ -4,12 +4,16 @@ export interface Contents {
   readonly description: string;
   /** Selects entries from the `exports` of the repository's package.json. */
   readonly entries: RegExp;
+  /** Gives entries another name in this package. */
+  readonly renamed?: Readonly<Record<string, string>>;
   /** The commands, each of which is started by `bin/<command>.mjs`. */
   readonly commands: readonly string[];
   /** Programs that commands and other programs start, without `.ts`. */
   readonly programs: readonly string[];
   /** Packages that are imported only on demand, and that a user who needs them installs. */
   readonly optionalPeers: RegExp;
+  /** The versions that a peer may have. By default, those compatible with the tested one. */
+  readonly peerRanges?: Readonly<Record<string, string>>;
   /** The file that becomes the package's README. */
   readonly frontPage: string;
   /** Patterns of the files and folders that are copied unchanged. */

@@ -6,19 +6,21 @@ import { parseArgs } from "node:util";
 import { errorMessage } from "#api/base/index.ts";
 
 import { PackageError } from "./build.ts";
+import { CLIENT } from "./client.ts";
 import { FRAMEWORK } from "./framework.ts";
 import { PLATFORM } from "./platform.ts";
 import { writePackage, writePacked } from "./write.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 
-const HELP = `npm run package -- [--framework] [--out FOLDER]
+const HELP = `npm run package -- [--client | --framework] [--out FOLDER]
 
-Builds the npm package as JavaScript with declarations: the modules "oaas", "oaas/client",
-"oaas/zenoh", "oaas/testing" and "oaas/functions", the commands oaas and kubectl-oaas, the operator
-framework and the CRD compiler. Prints the path of the file, for "npm install oaas@file:FILE".
+Builds the npm package as JavaScript with declarations: the module "oaas" and those below it, the
+commands oaas and kubectl-oaas, the operator framework and the CRD compiler. Prints the path of the
+file, for "npm install oaas@file:FILE".
 
-  --framework     builds the small package: the operator framework, its scaffold and the compiler
+  --client        builds only oaas-client: the client, its React hooks and the AI SDK's transport
+  --framework     builds only the operator framework, its scaffold and the compiler
   --files FOLDER  writes the files into this empty folder and packs nothing; types are not checked
   --out FOLDER    where the file goes; .build/package if not given
 `;
@@ -27,6 +29,7 @@ async function main(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
     options: {
+      client: { type: "boolean" },
       framework: { type: "boolean" },
       out: { type: "string" },
       files: { type: "string" },
@@ -37,7 +40,11 @@ async function main(args: readonly string[]): Promise<number> {
     process.stdout.write(HELP);
     return 0;
   }
-  const contents = values.framework === true ? FRAMEWORK : PLATFORM;
+  if (values.client === true && values.framework === true) {
+    throw new PackageError("--client and --framework are two packages: build one at a time");
+  }
+  const small = values.client === true ? CLIENT : FRAMEWORK;
+  const contents = (values.client ?? values.framework) === true ? small : PLATFORM;
   if (values.files !== undefined) {
     await writePackage(ROOT, resolve(values.files), { contents, isChecked: true });
     return 0;

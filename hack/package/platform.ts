@@ -17,7 +17,9 @@ export const PLATFORM: Contents = {
     "cli/tests/hook/main",
     "hack/gen/crd-main",
   ],
-  optionalPeers: /^(@eclipse-zenoh\/zenoh-ts|testcontainers|react)$/,
+  optionalPeers: /^(@eclipse-zenoh\/zenoh-ts|testcontainers|react|ai|@ai-sdk\/react)$/,
+  // npm refuses a project whose own version of a peer differs, even if it never imports our module.
+  peerRanges: { react: "*", ai: "*", "@ai-sdk/react": "*" },
   frontPage: "hack/package/front-page.md",
   // The command `oaas` checks oaas.yaml against this CRD.
   copied: ["crds/opackages.oaas.io.yaml"],

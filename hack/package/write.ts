@@ -25,7 +25,8 @@ export async function writePackage(
     await writeFile(join(folder, path), text);
   }
   const { commands, copied, frontPage, built } = options.contents;
-  const starters = [...commands, "start", "node"].map((name) => `bin/${name}.mjs`);
+  const scripts = commands.length === 0 ? [] : [...commands, "start", "node"];
+  const starters = scripts.map((name) => `bin/${name}.mjs`);
   for await (const path of glob(["LICENSE", ...starters, ...copied], { cwd: root })) {
     await cp(join(root, path), join(folder, path), { recursive: true });
   }

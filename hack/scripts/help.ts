@@ -30,7 +30,7 @@ export const COMMANDS: Readonly<Record<string, string>> = {
   convert: "turn upstream documents into objects of this project",
   operator:
     "a folder for an operator of your own (docs/guides/first-operator.md); -- init KIND FOLDER",
-  package: "the modules and commands as one file for npm; -- --framework for operators only",
+  package: "the modules and commands as one file for npm; -- --client or --framework for a part",
   prepare: "for npm: makes the package when a project depends on this repository by a git URL",
   release: "manifests and Helm chart of a version; -- --version V --registry R --out FOLDER",
 };

@@ -12,7 +12,7 @@ const NOT_COPIED = ["tsconfig.json", "node_modules"];
 function copyExamples(folder: string): void {
   const filter = (path: string): boolean => !NOT_COPIED.includes(basename(path));
   cpSync("examples", join(folder, "examples"), { recursive: true, filter });
-  const project = { extends: resolve("examples/tsconfig.json"), include: ["**/*.ts"] };
+  const project = { extends: resolve("examples/tsconfig.json"), include: ["**/*.ts", "**/*.tsx"] };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(project));
 }
 

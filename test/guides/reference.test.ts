@@ -29,6 +29,8 @@ const OPTIONS: ts.CompilerOptions = {
     "oaas-operator/runtime": [join(ROOT, "controllers/runtime/index.ts")],
     "oaas-operator/runtime/testing": [join(ROOT, "controllers/runtime/testing/index.ts")],
     "oaas/client": [join(ROOT, "workloads/sdk/client/index.ts")],
+    "oaas/client/ai": [join(ROOT, "workloads/sdk/ai/client/index.ts")],
+    "oaas/ai": [join(ROOT, "workloads/sdk/ai/index.ts")],
     "oaas/react": [join(ROOT, "workloads/sdk/react/index.ts")],
     "oaas/zenoh": [join(ROOT, "workloads/sdk/zenoh/index.ts")],
     "oaas/testing": [join(ROOT, "cli/test-platform/index.ts")],
@@ -60,6 +62,8 @@ it("every example of the reference compiles, and a wrong one does not", () => {
   const wrong = 'import { connect } from "oaas/client";\nconnect({ url: 1 });';
   const examples = [
     ...PAGES,
+    "docs/reference/ai.md",
+    "docs/reference/client-ai.md",
     "docs/reference/react.md",
     "docs/reference/testing.md",
     "docs/reference/runtime-testing.md",

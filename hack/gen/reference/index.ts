@@ -43,6 +43,23 @@ const MODULES = [
       "[the guide](../guides/client.md#react).",
   },
   {
+    path: `${FOLDER}/ai.md`,
+    name: "oaas/ai",
+    entry: "workloads/sdk/ai/index.ts",
+    introduction:
+      "Classes that answer with a language model import this module. It needs the package `ai`. " +
+      "Begin with [`ChatObject`](#class-chatobject), or with [the guide](../guides/agents.md).",
+  },
+  {
+    path: `${FOLDER}/client-ai.md`,
+    name: "oaas/client/ai",
+    entry: "workloads/sdk/ai/client/index.ts",
+    introduction:
+      "Pages import this module, or the same code as `oaas-client/ai`. It needs the packages " +
+      "`ai`, `@ai-sdk/react` and `react`. Begin with [`useObjectChat`](#function-useobjectchat), " +
+      "or with [the guide](../guides/agents.md).",
+  },
+  {
     path: `${FOLDER}/zenoh.md`,
     name: "oaas/zenoh",
     entry: "workloads/sdk/zenoh/index.ts",

@@ -27,7 +27,12 @@ export const COMPUTED_USES: Readonly<Record<string, readonly string[]>> = {
   "test/integration/scripts/convert.test.ts": ["hack/convert/main.ts"],
   "test/integration/scripts/convert-etcd.test.ts": ["hack/convert/main.ts", "crds"],
   "test/integration/scripts/workload.test.ts": ["hack/bootstrap.mjs", "hack/scripts/workload.ts"],
-  "test/guides/examples/project.ts": ["examples", "workloads/sdk/client"],
+  "test/guides/examples/project.ts": [
+    "examples",
+    "workloads/sdk/client",
+    "workloads/sdk/react",
+    "workloads/sdk/ai",
+  ],
   "test/integration/images/help.test.ts": [...PROGRAMS, "cli/embedded"],
   "test/integration/images/push.test.ts": PROGRAMS,
   "test/integration/test-platform/platform.test.ts": ["cli/embedded", "crds"],
@@ -51,7 +56,7 @@ export const COMPUTED_USES: Readonly<Record<string, readonly string[]>> = {
   "hack/package/main.ts": [
     ...["bin", "cli", "workloads/sdk/classes", "hack/gen/crd-main.ts", "hack/operator"],
     "workloads/sdk/functions.ts",
-    "workloads/sdk/zenoh",
+    ...["workloads/sdk/ai", "workloads/sdk/react", "workloads/sdk/zenoh"],
     ...["controllers/runtime", "controllers/runtime/testing/index.ts", "controllers/compat"],
   ],
   "test/conformance/gateway/support/process.ts": [

@@ -1,6 +1,5 @@
 // The types of a class as its callers see it. They are derived from the class, which a caller
 // imports with `import type`, so none of its code reaches a browser.
-import type { OaaSObject } from "../classes/api/oaas-object.ts";
 
 /** Settings of one call. */
 export interface CallOptions {
@@ -60,9 +59,12 @@ export type Untyped = Readonly<Record<string, (argument?: unknown) => unknown>>;
 
 type Method = (...args: never[]) => unknown;
 
+/** OaaSObject, taken from its subclass because the client's package lacks it; else no members. */
+type BaseOf<T> = "~base" extends keyof T ? NonNullable<T["~base"]> : unknown;
+
 /** A member of OaaSObject counts only if the class has replaced it by one of another type. */
-type IsInherited<T, K extends keyof T> = K extends keyof OaaSObject
-  ? OaaSObject[K] extends T[K]
+type IsInherited<T, K extends keyof T> = K extends keyof BaseOf<T>
+  ? BaseOf<T>[K] extends T[K]
     ? true
     : false
   : false;

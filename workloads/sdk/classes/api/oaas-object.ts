@@ -194,6 +194,9 @@ export class OaaSObject {
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- subclasses may redeclare it
   readonly [name: Key<"erase">]: [this] extends [unknown] ? any : () => void;
 
+  /** Only a type, by which `Remote` tells inherited members from a class's own. @internal */
+  declare readonly "~base"?: OaaSObject;
+
   static {
     const { prototype } = this;
     defineReplaceable(prototype, "caller", ({ caller }) => caller());

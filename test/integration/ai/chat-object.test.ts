@@ -1,0 +1,283 @@
+// ChatObject on the real platform, through the AI SDK's `Chat`, `useChat` and mock model.
+import { cp, rm } from "node:fs/promises";
+import { join } from "node:path";
+
+import { Chat } from "@ai-sdk/react";
+import { afterAll, afterEach, beforeAll, expect, it, jest } from "@jest/globals";
+import { isToolUIPart, type UIMessage } from "ai";
+
+import { startPlatform, type TestPlatform } from "#cli/test-platform/index.ts";
+import { link, makeFolder, ROOT, writeFiles } from "#test/integration/cli/project-folder.ts";
+import { waitUntil } from "#test/support/wait.ts";
+import { ObjectChatTransport, useObjectChat } from "#workloads/sdk/ai/client/index.ts";
+import type { ChatObject } from "#workloads/sdk/ai/index.ts";
+import type { Remote } from "#workloads/sdk/client/index.ts";
+import { renderHook } from "#workloads/sdk/react/testing/render-hook.ts";
+
+import { ScriptedModel } from "./scripted-model.ts";
+
+jest.setTimeout(120_000);
+
+interface Assistant extends ChatObject {
+  payments(): number[];
+  forget(): void;
+}
+
+const RULES = `classes:\n  - { name: Assistant, allow: { call: "true" } }\n`;
+const model = new ScriptedModel();
+const mounted = new Set<{ unmount(): Promise<void> }>();
+let folder: string;
+let platform: TestPlatform;
+
+beforeAll(async () => {
+  folder = await makeFolder();
+  await cp(join(import.meta.dirname, "testdata"), folder, { recursive: true });
+  const manifest = JSON.stringify({ name: "app", type: "module" });
+  await writeFiles(folder, { "package.json": manifest, "oaas-rules.yaml": RULES });
+  await link(folder, "oaas", ROOT);
+  await link(folder, "ai", join(ROOT, "node_modules/ai"));
+  platform = await startPlatform({ folder, env: { MODEL_URL: await model.listen() } });
+});
+
+afterEach(async () => {
+  for (const page of mounted) await page.unmount();
+  mounted.clear();
+  expect(model.waiting.splice(0)).toEqual([]);
+});
+
+afterAll(async () => {
+  await platform.stop();
+  model.close();
+  await rm(folder, { recursive: true });
+});
+
+function objectOf(id: string, user = "anna"): Remote<Assistant> {
+  return platform.as(`login:${user}`).object<Assistant>("app.Assistant", id);
+}
+
+/** Each message as its texts, with the state of each call of a tool. */
+function textsOf(messages: readonly UIMessage[]): string[] {
+  const textOf = (part: UIMessage["parts"][number]): string =>
+    part.type === "text" ? part.text : isToolUIPart(part) ? `[${part.state}]` : "";
+  return messages.map(({ parts }) => parts.map(textOf).join(""));
+}
+
+const question = (id: string, text: string): UIMessage => ({
+  id,
+  role: "user",
+  parts: [{ type: "text", text }],
+});
+
+async function stored(id: string): Promise<string[]> {
+  return textsOf((await objectOf(id).conversation()).messages);
+}
+
+function open(id: string, user = "anna") {
+  const client = platform.as(`login:${user}`);
+  const useAssistant = () => useObjectChat(client.object<Assistant>("app.Assistant", id));
+  const hook = renderHook(useAssistant, undefined);
+  mounted.add(hook);
+  const shows = (status: string, ...texts: string[]): Promise<boolean> => {
+    const matches = (): boolean => {
+      expect([hook.current.status, ...textsOf(hook.current.messages)]).toEqual([status, ...texts]);
+      return true;
+    };
+    return waitUntil(matches, { what: "the page", deadlineMs: 30_000, intervalMs: 10 });
+  };
+  const decide = async (approved: boolean): Promise<void> => {
+    const parts = hook.current.messages.at(-1)?.parts ?? [];
+    const id = parts.findLast(isToolUIPart)?.approval?.id ?? "";
+    await hook.current.addToolApprovalResponse({ id, approved });
+  };
+  const ask = (text: string): void => void hook.current.sendMessage({ text });
+  /** The texts of all renders. */
+  const seen = (): string[] => hook.results.flatMap(({ messages }) => textsOf(messages));
+  return { hook, shows, decide, ask, seen };
+}
+
+it("shows no word twice in a plain Chat when the class restarts in its second step", async () => {
+  const onFinish = jest.fn();
+  const chat = new Chat({ transport: new ObjectChatTransport(objectOf("restart")), onFinish });
+  const seen: string[] = [];
+  chat["~registerMessagesCallback"](() => seen.push(textsOf(chat.messages)[1] ?? ""));
+  const sent = chat.sendMessage({ text: "q" });
+  (await model.next()).say("w0 ").use("quote", 1);
+  const broken = (await model.next()).say("w1 ", "w2 ");
+  const isShown = (): boolean => seen.includes("w0 [output-available]w1 w2 ");
+  await waitUntil(isShown, { what: "the first try", deadlineMs: 30_000 });
+  broken.send({ type: "die" });
+  (await model.next()).say("w0 ").use("quote", 1);
+  (await model.next()).say("w1 ", "w2 ", "w3").end();
+  await sent;
+  const want = ["q", "w0 [output-available]w1 w2 w3"];
+  expect([chat.status, textsOf(chat.messages)]).toEqual(["ready", want]);
+  expect(await stored("restart")).toEqual(want);
+  expect(seen.filter((text) => /(w\d).*\1/.test(text))).toEqual([]);
+  expect(onFinish).toHaveBeenCalledTimes(1);
+});
+
+it("goes on without its page; the user's other pages join, and other users wait", async () => {
+  const [first, idle, other] = [open("pages"), open("pages"), open("pages", "ben")];
+  first.ask("q");
+  const call = (await model.next()).say("a ", "b ");
+  await first.shows("streaming", "q", "a b ");
+  await idle.shows("streaming", "q", "a b ");
+  mounted.delete(first.hook);
+  await first.hook.unmount();
+  const second = open("pages");
+  await second.shows("streaming", "q", "a b ");
+  await other.shows("ready", "q");
+  other.ask("me too");
+  await other.shows("error", "q");
+  expect(other.hook.current.error).toMatchObject({ thrown: { code: "CHAT_BUSY" } });
+  call.say("c").end();
+  for (const page of [idle, second]) await page.shows("ready", "q", "a b c");
+  await other.shows("error", "q", "a b c");
+  expect(second.seen().filter((text) => !/^(q|(a (b c?)?)?)$/.test(text))).toEqual([]);
+});
+
+it("stops the model, stores the partial answer, and gives it to the next prompt", async () => {
+  const page = open("stop");
+  page.ask("q");
+  const call = (await model.next()).say("a ", "b ");
+  await page.shows("streaming", "q", "a b ");
+  await page.hook.current.stop();
+  await call.closed();
+  await page.shows("ready", "q", "a b ");
+  const { messages, turn } = await objectOf("stop").conversation();
+  expect([messages[1]?.parts.at(-1), turn]).toEqual([
+    { type: "text", text: "a b ", state: "done" },
+    null,
+  ]);
+  page.ask("more");
+  const next = await model.next();
+  expect(next.prompt).toContain('"a b "');
+  next.say("c").end();
+  await page.shows("ready", "q", "a b ", "more", "c");
+});
+
+it("ends a turn that is stopped before its question is stored", async () => {
+  const transport = new ObjectChatTransport(objectOf("early"));
+  const chat = new Chat({ transport, messages: [question("1", "q")] });
+  const sent = chat.sendMessage();
+  await transport.stop();
+  await sent;
+  expect([chat.status, await stored("early")]).toEqual(["ready", ["q"]]);
+  expect((await objectOf("early").conversation()).turn).toBeNull();
+  // The model may have been asked before the interruption arrived.
+  for (const call of model.waiting.splice(0)) await call.closed();
+});
+
+it("runs a tool once after its approval on another page, through a restart", async () => {
+  const first = open("approve");
+  first.ask("q");
+  (await model.next()).say("ok? ").use("pay", 5);
+  await first.shows("ready", "q", "ok? [approval-requested]");
+  expect(await objectOf("approve").payments()).toEqual([]);
+  const second = open("approve");
+  await second.shows("ready", "q", "ok? [approval-requested]");
+  await second.decide(true);
+  const broken = (await model.next()).say("lost");
+  for (const page of [first, second]) {
+    await page.shows("streaming", "q", "ok? [output-available]lost");
+  }
+  broken.send({ type: "die" });
+  const call = (await model.next()).say("paid");
+  for (const page of [first, second]) {
+    await page.shows("streaming", "q", "ok? [output-available]paid");
+  }
+  call.end();
+  await second.shows("ready", "q", "ok? [output-available]paid");
+  expect(await stored("approve")).toEqual(["q", "ok? [output-available]paid"]);
+  expect(await objectOf("approve").payments()).toEqual([5]);
+});
+
+it("runs no tool after a rejection, or after a question in place of a decision", async () => {
+  const page = open("reject");
+  page.ask("q");
+  (await model.next()).use("pay", 5);
+  await page.shows("ready", "q", "[approval-requested]");
+  await page.decide(false);
+  (await model.next()).use("pay", 6);
+  await page.shows("ready", "q", "[output-denied][approval-requested]");
+  const id = page.hook.current.messages[1]?.parts.findLast(isToolUIPart)?.approval?.id ?? "";
+  page.ask("no");
+  (await model.next()).say("fine").end();
+  await page.shows("ready", "q", "[output-denied][approval-requested]", "no", "fine");
+  const late = objectOf("reject").beginTurn({ approvals: [{ id, approved: true }] });
+  await expect(late).rejects.toMatchObject({ thrown: { code: "NO_APPROVAL" } });
+  expect(await objectOf("reject").payments()).toEqual([]);
+});
+
+it("fails after three tries without showing the reason, and can then regenerate", async () => {
+  const page = open("fail");
+  page.ask("q");
+  for (let tries = 0; tries < 3; tries += 1) {
+    (await model.next()).say("lost").send({ type: "error", error: "key sk-1 is over quota" }).end();
+  }
+  await page.shows("error", "q");
+  expect(page.hook.current.error?.message).toBe(
+    "the answer has failed; the log of the class has the reason",
+  );
+  expect(platform.output).toContain("key sk-1 is over quota");
+  for (const word of ["one", "two"]) {
+    void page.hook.current.regenerate();
+    (await model.next()).say(word).end();
+    await page.shows("ready", "q", word);
+  }
+  expect(await stored("fail")).toEqual(["q", "two"]);
+});
+
+it("ends a turn at once for an OaaSError, and for a chunk that is too large", async () => {
+  const page = open("final");
+  page.ask("over budget");
+  await page.shows("error", "over budget");
+  expect(page.hook.current.error?.message).toBe("no credit");
+  page.ask("q");
+  const call = (await model.next()).say("x".repeat(70_000));
+  await page.hook.until(({ error }) => /text-delta.*65536/.test(String(error)));
+  await page.shows("error", "over budget", "q");
+  await call.closed();
+});
+
+it("stays erased when that happens during an answer", async () => {
+  const page = open("erased");
+  page.ask("secret");
+  const call = (await model.next()).say("a ");
+  await page.shows("streaming", "secret", "a ");
+  await objectOf("erased").forget();
+  await page.shows("error");
+  await call.closed();
+  expect(page.hook.current.error).toMatchObject({ status: 410 });
+  await expect(objectOf("erased").conversation()).rejects.toMatchObject({ code: "ERASED" });
+});
+
+it.each<[string, unknown, RegExp]>([
+  ["nothing", undefined, /give message, or approvals/],
+  ["an approval without a decision", { approvals: [{ id: "a" }] }, /give message, or approvals/],
+  ["a system message", { message: { ...question("1", "q"), role: "system" } }, /the role "user"/],
+  ["a message without parts", { message: { id: "1", role: "user" } }, /parts of text/],
+  ["a large message", { message: question("1", "x".repeat(140_000)) }, /131072 bytes.*URL/],
+])("refuses %s, and stores nothing", async (_, input, message) => {
+  await expect(objectOf("bad").beginTurn(input as never)).rejects.toThrow(message);
+  expect(await objectOf("bad").conversation()).toEqual({ messages: [], turn: null });
+});
+
+it("gives a model only the latest messages that fit into a record", async () => {
+  const chat = objectOf("long");
+  for (const letter of ["a", "b", "c"]) {
+    const turn = await chat.beginTurn({ message: question(letter, letter.repeat(100_000)) });
+    const answered = chat.answerTurn(turn, { idempotencyKey: turn });
+    const call = await model.next();
+    call.say("ok").end();
+    await answered;
+    expect(call.prompt.includes("aaaa")).toBe(letter !== "c");
+  }
+});
+
+it("warns of an http method that returns an event stream", async () => {
+  const url = `${platform.url}/api/class/app.Assistant/objects/a/http/events`;
+  expect(await (await fetch(url, { method: "POST" })).text()).toBe("data: 1\n\n");
+  const isWarned = (): boolean => /events returns an event stream.*emit/.test(platform.output);
+  await waitUntil(isWarned, { what: "the warning", deadlineMs: 30_000 });
+});
