@@ -79,11 +79,6 @@ export const EXCEPTIONS: readonly TidyException[] = [
   },
   {
     rule: "twice",
-    path: "examples/chat/page/elements.ts",
-    reason: "each example is copied alone, so the agent's page cannot import the chat's helpers",
-  },
-  {
-    rule: "twice",
     path: "workloads/platform/clock/index.ts",
     reason: "the planes share no code but the contract, and the port of it is in api/base",
   },

@@ -16,7 +16,7 @@ for (let size = await agent.size(); size < MESSAGES; size += BATCH) {
   await agent.append(
     positions.map((position) => ({
       role: position % 2 === 0 ? "user" : "assistant",
-      content: `note ${position}`,
+      text: `note ${position}`,
     })),
   );
 }

@@ -1,5 +1,6 @@
 // The page of examples/agent in Chromium, against `oaas dev` and the mock model.
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, jest } from "@jest/globals";
+import { isTextUIPart } from "ai";
 import type { Browser, Page } from "playwright-core";
 
 import type Agent from "../../../examples/agent/agent.ts";
@@ -18,6 +19,8 @@ import { Example } from "./project.ts";
 jest.setTimeout(240_000);
 
 const MARKUP = '<img src="x" onerror="document.title = 1"> & <b>bold</b>';
+const WORDS = "main .assistant p";
+const PROPOSAL = "That needs your approval.";
 const WAIT_MS = 60_000;
 
 const model = new MockModel();
@@ -35,8 +38,8 @@ async function startDev(): Promise<void> {
 }
 
 async function ask(text: string): Promise<void> {
-  await page.locator("#send:enabled").waitFor();
-  await page.keyboard.insertText(text);
+  await page.locator("#compose .primary:enabled").waitFor();
+  await page.getByLabel("Question").fill(text);
   await page.keyboard.press("Enter");
 }
 
@@ -49,12 +52,12 @@ async function shows(selector: string, ...texts: readonly string[]): Promise<voi
   await waitUntil(matches, { what: selector, deadlineMs: WAIT_MS });
 }
 
-/** The page must end with these messages and no draft, and the object must have stored them. */
+/** The page must end with these texts, and the object must have stored them. */
 async function endsWith(id: string, ...texts: readonly string[]): Promise<void> {
-  await page.locator("#draft").waitFor({ state: "hidden" });
-  await shows("main li:visible", ...texts);
+  await shows("main[aria-busy=false] li p", ...texts);
   const agent = connect({ url: `http://127.0.0.1:${port}` }).object<Agent>("agent.Agent", id);
-  expect((await agent.page()).map(({ value }) => value.content).reverse()).toEqual(texts);
+  const parts = (await agent.conversation()).messages.flatMap((message) => message.parts);
+  expect(parts.filter(isTextUIPart).map(({ text }) => text)).toEqual(texts);
   await shows("#problem", "");
   expect(await page.locator("img, b").count()).toBe(0);
 }
@@ -100,49 +103,71 @@ describeOrSkip("the agent's page", CHROMIUM_SKIP_REASON, () => {
     const question = `Please break ${MARKUP}`;
     await page.goto(`${site.origin}/?conversation=broken`);
     await ask(question);
-    await shows("#words", BROKEN_WORDS);
+    await shows(WORDS, BROKEN_WORDS);
     broken?.resolve();
-    await shows("#status", "The answer was interrupted. Starting again…");
-    await shows("#words", "");
+    await shows(WORDS);
     retried?.resolve();
-    await shows("#words", `You said: ${question}`);
+    await shows(WORDS, `You said: ${question}`);
     ended?.resolve();
     await endsWith("broken", question, `You said: ${question}`);
+  });
+
+  it("joins an answer after a reload, and shows it once after oaas dev is killed", async () => {
+    const ended = Promise.withResolvers<void>();
+    model.beforeEnd = () => ended.promise;
+    model.reply = () => ({ text: model.requests.length === 1 ? "w0 w1 w2" : "w0 w1 w2 w3" });
+    await page.goto(`${site.origin}/?conversation=killed`);
+    await ask("hello");
+    await shows(WORDS, "w0 w1 w2");
+    await page.reload();
+    await shows(WORDS, "w0 w1 w2");
+    await dev.stop("SIGKILL");
+    await startDev();
+    await shows(WORDS, "w0 w1 w2 w3");
+    ended.resolve();
+    await endsWith("killed", "hello", "w0 w1 w2 w3");
+  });
+
+  it("keeps the words of a stopped answer", async () => {
+    model.beforeEnd = () => new Promise(() => undefined);
+    await page.goto(`${site.origin}/?conversation=stopped`);
+    await ask("hello");
+    await shows(WORDS, "You said: hello");
+    await page.getByRole("button", { name: "Stop" }).press("Enter");
+    await endsWith("stopped", "hello", "You said: hello");
   });
 
   it("waits for an approval through a reload and a restart of oaas dev", async () => {
     const question = `Remember that ${MARKUP}`;
     await page.goto(`${site.origin}/?conversation=approved`);
     await ask(question);
-    await shows("#proposals q", MARKUP);
-    await shows("#words", "That needs your approval. ");
+    await shows("main[aria-busy=false] .approval q", MARKUP);
     expect(await page.locator("img, b, #facts li").count()).toBe(0);
     await page.reload();
-    await shows("#question", question);
-    await shows("#proposals q", MARKUP);
+    await shows(".approval q", MARKUP);
     expect(await dev.stop()).toBe(0);
     await startDev();
     await page.getByRole("button", { name: "Approve" }).press("Enter");
-    await endsWith("approved", question, "It is remembered.");
+    await endsWith("approved", question, PROPOSAL, "It is remembered.");
     await shows("#facts li", MARKUP);
-    await shows("#proposals li");
+    await shows(".approval");
     expect(model.requests).toHaveLength(2);
   });
 
   it("remembers nothing after a rejection", async () => {
+    const question = "Remember that I like tea";
     await page.goto(`${site.origin}/?conversation=rejected`);
-    await ask("Remember that I like tea");
+    await ask(question);
     await page.getByRole("button", { name: "Reject" }).press("Enter");
-    await endsWith("rejected", "Remember that I like tea", "The user has not approved it.");
+    await endsWith("rejected", question, PROPOSAL, "The user has not approved it.");
     await shows("#facts li");
   });
 
-  it("shows why a question has failed, and gives its text back", async () => {
-    model.reply = () => replyTo({ role: "user", content: "message 1" });
+  it("shows that an answer has failed, and keeps the question", async () => {
+    model.reply = () => ({ text: "x".repeat(70_000) });
     await page.goto(`${site.origin}/?conversation=failed`);
     await ask("hello");
-    await shows("#problem", "the model has not answered after 5 rounds");
-    expect(await page.getByLabel("Question").inputValue()).toBe("hello");
-    await shows("main li:visible");
+    await page.locator("#problem", { hasText: "cannot be sent" }).waitFor();
+    await shows("main li p", "hello");
   });
 });

@@ -14,7 +14,7 @@ import { Example } from "./project.ts";
 
 jest.setTimeout(240_000);
 
-const NOTE = { role: "user", content: "one more" } as const;
+const NOTE = { role: "user", text: "one more" } as const;
 
 const model = new MockModel();
 let example: Example;
@@ -60,13 +60,18 @@ it("an append at 50,000 rows costs about as much as one at 10", async () => {
   const [at10, at50000] = [Math.min(...shortMs), Math.min(...longMs)];
   console.log(`append: ${at10.toFixed(1)} ms at 10 rows, ${at50000.toFixed(1)} ms at 50,000`);
   expect(at50000).toBeLessThan(3 * at10);
-  expect((await long.page())[0]).toEqual({ key: "000000050029", value: NOTE });
+  expect((await long.page())[0]).toMatchObject({
+    key: "000000050029",
+    value: { parts: [{ text: NOTE.text }] },
+  });
 });
 
 it("reads a page from the middle", async () => {
   const rows = await long.page({ before: "000000025000" });
-  const want = Array.from({ length: 50 }, (_, at) => `note ${24_999 - at}`);
-  expect(rows.map(({ value }) => value.content)).toEqual(want);
+  const want = Array.from({ length: 50 }, (_, at) => [
+    { type: "text", text: `note ${24_999 - at}` },
+  ]);
+  expect(rows.map(({ value }) => value.parts)).toEqual(want);
 });
 
 it("recalls an old message, and repeats only the model call that has failed", async () => {
@@ -75,10 +80,10 @@ it("recalls an old message, and repeats only the model call that has failed", as
     return replyTo(last);
   };
   const size = await long.size();
-  expect(await long.ask({ text: "Quote message 31415" })).toBe("I found: note 31415");
-  const [first, failed, repeated] = model.requests;
-  expect(model.requests.map(({ messages }) => messages.length)).toEqual([22, 24, 24]);
-  expect(repeated).toEqual(failed);
-  expect(repeated?.key).not.toBe(first?.key);
+  const parts = [{ type: "text" as const, text: "Quote message 31415" }];
+  await long.answerTurn(await long.beginTurn({ message: { id: "q", role: "user", parts } }));
+  const { messages } = await long.conversation();
+  expect(messages.at(-1)?.parts.at(-1)).toMatchObject({ text: "I found: note 31415" });
+  expect(model.requests.map(({ length }) => length)).toEqual([51, 53, 53]);
   expect(await long.size()).toBe(size + 2);
 });

@@ -7,6 +7,12 @@ import { link, makeFolder, ROOT } from "#test/integration/cli/project-folder.ts"
 /** The folder examples/. */
 export const EXAMPLES = join(ROOT, "examples");
 
+/** What the examples install beside "oaas". */
+export const PACKAGES = [
+  ...["zod", "ai", "@ai-sdk/react", "react", "react-dom"],
+  ...["@types/react", "@types/react-dom", ".bin/esbuild"],
+];
+
 /** The files that running an example in the repository leaves behind. */
 const LEFTOVERS = ["node_modules", ".oaas", ".env", "build"];
 
@@ -29,7 +35,7 @@ export class Example {
     await copySources(name, folder);
     await link(folder, "oaas", ROOT);
     await link(folder, ".bin/oaas", join(ROOT, "bin/oaas.mjs"));
-    for (const installed of ["zod", ".bin/esbuild"]) {
+    for (const installed of PACKAGES) {
       await link(folder, installed, join(ROOT, "node_modules", installed));
     }
     return new Example(folder);

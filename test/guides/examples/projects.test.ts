@@ -13,7 +13,7 @@ import { link, makeFolder, ROOT } from "#test/integration/cli/project-folder.ts"
 import { installPackage } from "#test/support/installed-package.ts";
 import { SHELL_ENV } from "#test/support/oaas-dev.ts";
 
-import { copySources, EXAMPLES } from "./project.ts";
+import { copySources, EXAMPLES, PACKAGES } from "./project.ts";
 
 jest.setTimeout(240_000);
 
@@ -29,7 +29,7 @@ let parent: string;
 beforeAll(async () => {
   parent = await makeFolder();
   await installPackage(parent, "oaas");
-  for (const name of ["zod", ".bin/esbuild"]) {
+  for (const name of PACKAGES) {
     await link(parent, name, join(ROOT, "node_modules", name));
   }
   // Two of our packages have a command `tsc`.
@@ -91,7 +91,7 @@ describe.each(NAMES)("%s", (name) => {
 
 it.each([
   ["chat", "sign in first"],
-  ["agent", "it is already decided"],
+  ["agent", "It is remembered"],
 ])("the page of the %s is built without the code of its class", async (name, textOfClass) => {
   const { scripts } = await manifestOf(join(EXAMPLES, name));
   await shell(name, scripts?.["build"] ?? "false");
