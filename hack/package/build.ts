@@ -151,6 +151,7 @@ function compilerOptions(root: string, isChecked: boolean): ts.CompilerOptions {
       rewriteRelativeImportExtensions: true,
       lib: ["ES2024", "ESNext.Array"],
       types: ["node"],
+      typeRoots: [join(root, "node_modules/@types")],
       rootDir: root,
       outDir: root,
     },

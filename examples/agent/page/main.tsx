@@ -17,6 +17,8 @@ function Page() {
   const chat = useObjectChat(agent);
   const { data: facts = [] } = useWatch(agent, "memory");
   const isBusy = chat.status === "submitted" || chat.status === "streaming";
+  // Only the last message can still be decided.
+  const [last, decide] = [chat.messages.at(-1), chat.addToolApprovalResponse];
   const ask = (form: FormData) => void chat.sendMessage({ text: String(form.get("text")) });
   return (
     <>
@@ -40,7 +42,7 @@ function Page() {
           {chat.messages.map((message) => (
             <li key={message.id} className={message.role} dir="auto">
               {message.parts.map((part, at) => (
-                <Part key={at} part={part} decide={chat.addToolApprovalResponse} />
+                <Part key={at} part={part} decide={message === last ? decide : undefined} />
               ))}
             </li>
           ))}
@@ -62,11 +64,11 @@ function Page() {
 
 function Part(props: {
   part: UIMessage["parts"][number];
-  decide: ChatAddToolApproveResponseFunction;
+  decide?: ChatAddToolApproveResponseFunction;
 }) {
   const { part, decide } = props;
   if (part.type === "text") return <p>{part.text}</p>;
-  if (!isToolUIPart(part) || part.state !== "approval-requested") return null;
+  if (!decide || !isToolUIPart(part) || part.state !== "approval-requested") return null;
   const { id } = part.approval;
   return (
     <div className="approval">

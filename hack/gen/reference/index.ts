@@ -45,6 +45,7 @@ const MODULES = [
   {
     path: `${FOLDER}/ai.md`,
     name: "oaas/ai",
+    omitsInherited: true,
     entry: "workloads/sdk/ai/index.ts",
     introduction:
       "Classes that answer with a language model import this module. It needs the package `ai`. " +

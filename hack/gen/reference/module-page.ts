@@ -32,6 +32,8 @@ export interface ModulePage {
   readonly introduction: string;
   /** True if only exports need a description, because members repeat the names of Kubernetes. */
   readonly allowsBareMembers?: boolean;
+  /** Leaves out what its classes inherit, because another page describes their base class. */
+  readonly omitsInherited?: boolean;
 }
 
 /** The kinds of exports, in the order of the page. */

@@ -71,6 +71,7 @@ export async function renderModulePages(
     const sourceFile = program.getSourceFile(join(repositoryRoot, page.entry));
     if (sourceFile === undefined) throw new Error(`${page.entry} does not exist`);
     const project = app.converter.convert([{ displayName: page.name, program, sourceFile }]);
+    if (page.omitsInherited === true) removeInherited(project);
     return { page, project };
   });
   const problems = modules.flatMap(({ page, project }) =>
@@ -94,6 +95,16 @@ function useDeclaredType(context: Context, signature: SignatureReflection, node?
   const isReplaceable = ts.isIndexSignatureDeclaration(node) && ts.isConditionalTypeNode(type);
   const shown = isReplaceable ? type.falseType : type;
   signature.type = context.converter.convertType(context.withScope(signature), shown);
+}
+
+function removeInherited(project: ProjectReflection): void {
+  for (const one of project.getChildrenByKind(ReflectionKind.Class)) {
+    const inherited = (one.children ?? []).filter(({ inheritedFrom }) => inheritedFrom);
+    // The only index signatures of classes are those of OaaSObject.
+    for (const member of [...inherited, ...(one.indexSignatures ?? [])]) {
+      project.removeReflection(member);
+    }
+  }
 }
 
 function problemsOf(project: ProjectReflection, page: ModulePage): readonly string[] {
