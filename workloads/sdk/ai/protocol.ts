@@ -12,7 +12,7 @@ export interface Approval {
 }
 
 /**
- * What begins a turn: a message of the user, or decisions that continue the last answer. A message
+ * The start of a turn: the user's message, or decisions that continue the last answer. A message
  * whose id is stored replaces that message and removes all later ones.
  */
 export type TurnInput =
