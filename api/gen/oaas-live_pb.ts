@@ -80,7 +80,7 @@ export type ReadFeedResponse = Message<"oaas.ReadFeedResponse"> & {
   cursor: string;
 
   /**
-   * Further rows follow the cursor.
+   * Further rows or a reset follow the cursor.
    *
    * @generated from field: bool more = 3;
    */

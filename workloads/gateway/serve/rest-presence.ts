@@ -22,8 +22,9 @@ export function withJoining(call: RestCall, use: (given: TypedBody, who: Joining
     }
     const first = encodeMessage("the state", state);
     if (typeof first !== "string") return call.fault(first);
-    const payload = Buffer.from(argument === undefined ? "" : JSON.stringify(argument));
-    const given = typedRequest(call.exchange.headers, payload);
+    const payload = argument === undefined ? "" : encodeMessage("the argument", argument, Infinity);
+    if (typeof payload !== "string") return call.fault(payload);
+    const given = typedRequest(call.exchange.headers, Buffer.from(payload));
     if (given.kind === "invalid") return call.fault(given.fault);
     const onMessage: Joining["onMessage"] = (listener) => call.exchange.onMessage?.(listener);
     use(given, { kind: "presence", session, connection, state: first, onMessage });

@@ -364,6 +364,31 @@ describe("presence", () => {
     expect(changesOf(anna).filter(({ left }) => left)).toHaveLength(1);
   });
 
+  it("forgets members who leave while their states wait", async () => {
+    const { stage, anna } = await twoMembers();
+    const writers = Array.from({ length: 200 }, (_, at) => stage.join(`w${at}`, 1));
+    await stage.pass();
+    for (const writer of writers) {
+      writer.send(`{"state":"${"x".repeat(4_000)}"}`);
+      writer.leave();
+    }
+    await stage.pass(GRANT_MS);
+    expect(listOf(anna)).toEqual(["anna=1", "ben=null"]);
+  });
+
+  it("loses no member to the log that a lost gateway has not fetched", async () => {
+    const stage = new Stage("presence");
+    stage.failOver(20_000);
+    const [anna] = [stage.join("anna", 0), stage.join("ben", 1)];
+    await stage.pass();
+    stage.cut.add(stage.gateways[1]);
+    for (let length = 3_000; length < 3_020; length += 1) {
+      anna.send(`{"state":"${"x".repeat(length)}"}`);
+      await stage.pass(50);
+    }
+    expect([anna.error, listOf(anna)[0]?.length]).toEqual([undefined, 'anna=""'.length + 3_019]);
+  });
+
   it("gives a client that does not read the list instead of its backlog", async () => {
     const { stage, anna, ben } = await twoMembers();
     const cleo = stage.join("cleo", 0);
@@ -400,6 +425,7 @@ describe("presence", () => {
 
   it.each<[string, readonly string[], number]>([
     ["no JSON", ["{"], 400],
+    ["a deep state", [`{"state":${"[".repeat(30_000)}${"]".repeat(30_000)}}`], 400],
     ["another kind", ['{"left":true}'], 400],
     ["a large state", [JSON.stringify({ state: "é".repeat(3_000) })], 413],
     ["a flood", Array(400).fill('{"state":1}'), 429],

@@ -33,7 +33,7 @@ const NO_ROOM = restFault(
   429,
   "RESOURCE_EXHAUSTED",
   `no room: an object has at most ${PRESENCE_MAX.members} members, and a data pod ` +
-    `${PRESENCE_MAX.podBytes / 1024 / 1024} MiB for presence`,
+    `${PRESENCE_MAX.podBytes / 1024 / 1024} MiB for states`,
   { retryAfterSeconds: 5 },
 );
 const REPLACED = restFault(400, "INVALID_REQUEST", "this session has a newer connection");
@@ -86,6 +86,7 @@ export class PresenceLink implements MemberLink {
     const other = this.#members.get(member.id);
     const isLate = other !== undefined && other.connection > member.connection;
     if (!isLate) this.#members.set(member.id, member);
+    if (!isLate && other !== undefined) this.#due.delete(other);
     (isLate ? member : other)?.lease.outlet.fail(REPLACED);
   }
 
@@ -95,6 +96,8 @@ export class PresenceLink implements MemberLink {
     this.#host.timers.schedule(LINGER_MS, () => {
       if (this.#members.get(member.id) !== member) return;
       this.#members.delete(member.id);
+      // A state that is sent after the leaving would bring the member back.
+      this.#due.delete(member);
       this.#left.push(leftChangeOf(member.id, member.connection));
       this.#wake();
     });

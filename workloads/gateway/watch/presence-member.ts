@@ -27,7 +27,7 @@ const TOO_FAST = restFault(
 const TOO_MUCH = restFault(
   429,
   "RESOURCE_EXHAUSTED",
-  `too many broadcasts wait: an object takes ${PRESENCE_MAX.byteRate} bytes a second`,
+  `too many broadcasts wait: the limit is ${PRESENCE_MAX.byteRate} bytes/s per object and gateway`,
   { retryAfterSeconds: 1 },
 );
 
@@ -39,12 +39,22 @@ export interface MemberLink {
   send(member: PresenceMember): void;
 }
 
-/** A state or a broadcast as one line of JSON, or its refusal. */
-export function encodeMessage(what: string, value: unknown): string | RestFault {
-  const json = JSON.stringify(value);
+/** A client's value as one line of JSON, or its refusal. */
+export function encodeMessage(
+  what: string,
+  value: unknown,
+  bytesMax: number = PRESENCE_MAX.messageBytes,
+): string | RestFault {
+  let json: string;
+  try {
+    json = JSON.stringify(value);
+  } catch (cause: unknown) {
+    if (!(cause instanceof RangeError)) throw cause;
+    return restFault(400, "INVALID_REQUEST", `${what} is nested too deeply`);
+  }
   const bytes = Buffer.byteLength(json);
-  if (bytes <= PRESENCE_MAX.messageBytes) return json;
-  const message = `${what} has ${bytes} bytes, and may have ${PRESENCE_MAX.messageBytes}`;
+  if (bytes <= bytesMax) return json;
+  const message = `${what} has ${bytes} bytes, and may have ${bytesMax}`;
   return restFault(413, "PAYLOAD_TOO_LARGE", message);
 }
 
@@ -156,11 +166,10 @@ export class PresenceMember implements Delivery {
   }
 
   #accept(text: string): RestFault | undefined {
-    // A longer text could be nested too deeply to be encoded again.
-    const message = text.length > 2 * PRESENCE_MAX.messageBytes ? undefined : parseJson(text);
+    const message = parseJson(text);
     const [kind, value] = (isRecord(message) && Object.entries(message)[0]) || [];
     if (kind !== "state" && kind !== "broadcast") {
-      const form = `{"state": …} or {"broadcast": …}, up to ${PRESENCE_MAX.messageBytes} bytes`;
+      const form = '{"state": …} or {"broadcast": …}';
       return restFault(400, "INVALID_REQUEST", `a message must be ${form}`);
     }
     const json = encodeMessage(`the ${kind}`, value);

@@ -9,7 +9,7 @@ import { backoffMs, type CancelTimer } from "#api/base/index.ts";
 import type { LiveQueries, RunStart, Track } from "./live-queries.ts";
 import { outcomeOfAnsweredRun, outcomeOfFailedRun, type RunOutcome } from "./outcomes.ts";
 import type { WatchHost } from "./parts.ts";
-import type { RunPlaces } from "./run-places.ts";
+import { CLASS_RUNS_MAX, type RunPlaces } from "./run-places.ts";
 import type { Feed } from "./watched-object.ts";
 import type { Watcher } from "./watcher.ts";
 
@@ -47,6 +47,7 @@ interface Run {
 
 /** Schedules the runs for its watchers. Runs start from a timer, never inside a method call. */
 export class Query implements Feed {
+  protected readonly runsMax: number = RUNS_MAX;
   readonly #host: WatchHost;
   readonly #object: { readonly version: number | undefined };
   readonly #places: RunPlaces;
@@ -158,7 +159,7 @@ export class Query implements Feed {
     let nextAtMs = Infinity;
     for (const audience of this.#due) {
       // The end of a run wakes the query again.
-      if (this.#runs.size >= (this.#expectsSharing ? 1 : RUNS_MAX)) return;
+      if (this.#runs.size >= (this.#expectsSharing ? 1 : this.runsMax)) return;
       if (audience.isRunning) continue;
       const { startedAtMs, retryAtMs } = audience;
       const lastAtMs = this.#expectsSharing ? this.#startedAtMs : startedAtMs;
@@ -260,6 +261,9 @@ function newAudience(): Audience {
 
 /** The runs of a granting method. A change starts none: each lease decides when it needs one. */
 export class GrantQuery extends Query {
+  /** After a silence, each member of a room waits for a run of its own. */
+  protected override readonly runsMax: number = CLASS_RUNS_MAX / 2;
+
   override wantAll(): void {
     this.wake();
     for (const watcher of this.watchers) watcher.lease?.objectChanged();

@@ -43,7 +43,7 @@ export class PresenceRooms {
   readonly #bytesMax: number;
   readonly #rooms = new Map<Shard, Map<string, Held>>();
   /** The memory of all rooms. Each request updates it, and each periodic check counts it anew. */
-  #bytes = 0;
+  #bytes = { members: 0, logs: 0 };
   /** Cancels the periodic check, which runs only while there are rooms. */
   #stopLooking: CancelTimer | undefined;
 
@@ -91,9 +91,12 @@ export class PresenceRooms {
   #sync(held: Held, { poll, endsAtMs }: LedPoll, request: SyncPresenceRequest): void {
     const { room, waiters } = held;
     const nowMs = this.#time.clock.monotonicMs();
-    const bytesBefore = room.bytes;
-    const refused = room.apply(request, nowMs, this.#bytes >= this.#bytesMax);
-    this.#bytes += room.bytes - bytesBefore;
+    const { members, logs } = this.#bytes;
+    this.#count(room, -1);
+    // Logs grow while a gateway is away. With a limit of their own, they displace no member.
+    if (logs >= this.#bytesMax) room.trim(0);
+    const refused = room.apply(request, nowMs, members >= this.#bytesMax);
+    this.#count(room, 1);
     if (refused === undefined) {
       poll.ok([encoded(SyncPresenceResponseSchema, { wantsWhole: true })]);
     } else if (request.isWhole || request.changes.length > 0 || room.hasNews(request)) {
@@ -106,12 +109,17 @@ export class PresenceRooms {
     }
   }
 
+  #count({ memberBytes, logBytes }: PresenceRoom, sign: 1 | -1): void {
+    this.#bytes.members += sign * memberBytes;
+    this.#bytes.logs += sign * logBytes;
+  }
+
   #look(): void {
     const nowMs = this.#time.clock.monotonicMs();
-    this.#bytes = 0;
+    this.#bytes = { members: 0, logs: 0 };
     for (const [shard, rooms] of this.#rooms) {
       for (const [id, held] of rooms) {
-        if (tend(held, id, nowMs)) this.#bytes += held.room.bytes;
+        if (tend(held, id, nowMs)) this.#count(held.room, 1);
         else rooms.delete(id);
       }
       if (rooms.size === 0) this.#rooms.delete(shard);

@@ -12,6 +12,6 @@ export const PRESENCE_MAX = {
   members: 1_000,
   /** The bytes that one gateway passes on for one object in a second. */
   byteRate: 256 * 1024,
-  /** The memory of all objects in one data pod. */
+  /** The memory of all states in one data pod, and also that of its unfetched changes. */
   podBytes: 64 * 1024 * 1024,
 } as const;

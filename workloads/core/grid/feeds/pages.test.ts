@@ -42,12 +42,14 @@ it("notices a restore that ends with the same row under the same key", () => {
   expect(read(tableOf("a", "c", "ok", "d"), cursor).seen).toEqual(["reset", "a", "c", "ok", "d"]);
 });
 
-it("notices an edit between the pages of its beginning", () => {
+it("finishes its beginning in spite of an edit, and then starts again", () => {
   const table = tableOf(...Array<number>(300).fill(1));
   const first = computeFeedPage(table, { table: "t", cursor: "" });
   assert(first.kind === "page" && first.more, "the table has two pages");
   table.rows.set("t/000000000000", "2");
-  expect(read(table, first.cursor).seen.slice(0, 2)).toEqual(["reset", 2]);
+  const last = computeFeedPage(table, { table: "t", cursor: first.cursor });
+  expect(last).toMatchObject({ json: expect.stringContaining('"reset":false,"more":false') });
+  expect(read(table, first.cursor).seen.slice(300 - 256, 302 - 256)).toEqual(["reset", 2]);
 });
 
 it("starts again after any change of a table without a checksum", () => {

@@ -39,6 +39,7 @@ export interface FeedPage {
   readonly json: string;
   /** Equal to the cursor of the request if nothing is new. */
   readonly cursor: string;
+  /** Whether to read again at once. Unlike `more` in the JSON, this also holds before a reset. */
   readonly more: boolean;
 }
 
@@ -48,6 +49,8 @@ interface Cursor {
   /** The last entry that `checksum` covers. It is ahead of `after` only after a reset. */
   readonly head: string;
   readonly checksum: number;
+  /** True from a reset until the last page that follows it. */
+  readonly isLoading: boolean;
 }
 
 interface Step {
@@ -68,7 +71,9 @@ export function computeFeedPage(
   const known = parseCursor(request.cursor, prefix);
   const after = known?.after === "" ? {} : { after: known?.after ?? "" };
   const next = known && stepOf(known, list({ prefix, ...after, limit: PAGE_ROWS }));
-  const holds = next !== undefined && (next.more || next.cursor.checksum === (checksum ?? 0));
+  const isStale = next?.more === false && next.cursor.checksum !== (checksum ?? 0);
+  // A table that is edited during every pass would never be shown if the reset came first.
+  const holds = next !== undefined && (!isStale || known?.isLoading === true);
   const { rows, cursor, more } = holds ? next : beginning(list, prefix, request.last, checksum);
   const damaged = rows.find(({ json, note }) => !isJson(json) || (note !== "" && !isJson(note)));
   if (damaged !== undefined) {
@@ -81,7 +86,13 @@ export function computeFeedPage(
   });
   const json = `{"reset":${!holds},"more":${more},"rows":[${texts.join(",")}]}`;
   // In valid JSON, line breaks can only be white space.
-  return { kind: "page", json: json.replace(/[\r\n]/g, " "), cursor: renderCursor(cursor), more };
+  const line = json.replace(/[\r\n]/g, " ");
+  return {
+    kind: "page",
+    json: line,
+    cursor: renderCursor(cursor),
+    more: more || (holds && isStale),
+  };
 }
 
 /** Undefined if the object or its table does not exist. */
@@ -103,10 +114,10 @@ function beginning(
 ): Step {
   const newest = list({ prefix, reverse: true, limit: Math.max(1, last ?? 1) }).rows;
   const head = newest[0]?.key ?? "";
-  const cursor = { after: head, head, checksum };
+  const cursor = { after: head, head, checksum, isLoading: false };
   if (last === 0 || head === "") return { rows: [], cursor, more: false };
   const start = last === undefined ? prefix : (newest.at(-1)?.key ?? prefix);
-  return stepOf(cursor, list({ prefix, start, limit: PAGE_ROWS }));
+  return stepOf({ ...cursor, isLoading: true }, list({ prefix, start, limit: PAGE_ROWS }));
 }
 
 function stepOf(from: Cursor, listed: ReturnType<FeedSource["list"]>): Step {
@@ -123,15 +134,15 @@ function stepOf(from: Cursor, listed: ReturnType<FeedSource["list"]>): Step {
     checksum = addHashes(checksum, rowHashOf(row));
   }
   const more = listed.more || rows.length < listed.rows.length;
-  return { rows, cursor: { after, head, checksum }, more };
+  return { rows, cursor: { after, head, checksum, isLoading: from.isLoading && more }, more };
 }
 
 function isJson(text: string): boolean {
   return parseJson(text) !== undefined;
 }
 
-function renderCursor({ after, head, checksum }: Cursor): string {
-  const keys = after === head ? [after] : [after, head];
+function renderCursor({ after, head, checksum, isLoading }: Cursor): string {
+  const keys = isLoading ? [after, head] : [after];
   return base64Encode(utf8Encode(JSON.stringify([renderChecksum(checksum), ...keys])), "url");
 }
 
@@ -148,5 +159,5 @@ function parseCursor(text: string, prefix: string): Cursor | undefined {
     (key === "" || (key.startsWith(prefix) && utf8Encode(key).length <= ENTRY_KEY_BYTES_MAX));
   const checksum = parseChecksum(sum);
   const isValid = checksum !== undefined && isKey(after) && isKey(head);
-  return isValid ? { after, head, checksum } : undefined;
+  return isValid ? { after, head, checksum, isLoading: parts.length > 2 } : undefined;
 }

@@ -65,10 +65,9 @@ it("refuses the member after the last", () => {
 it("keeps a bounded log for a gateway that is behind, and none for those that are not", () => {
   const { room, send } = open();
   send("g1", [change("a", "1")]);
-  const empty = room.bytes;
   send("g1", Array<PresenceChange>(1_000).fill(change("a", "x".repeat(4_000), 1, "broadcast")));
-  expect(room.bytes).toBeLessThan(1.1 * 1024 * 1024);
+  expect(room.logBytes).toBeLessThanOrEqual(1024 * 1024);
   const { isWhole, position } = room.newsAfter({ room: "r", position: 0 });
   for (const gateway of ["g1", "g2"]) send(gateway, [], { position });
-  expect([isWhole, room.bytes]).toEqual([true, empty / 2]);
+  expect([isWhole, room.logBytes]).toEqual([true, 0]);
 });

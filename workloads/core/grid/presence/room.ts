@@ -65,9 +65,14 @@ export class PresenceRoom {
     this.id = id;
   }
 
-  /** The approximate memory of the members and the log. */
-  get bytes(): number {
-    return this.#memberBytes + this.#logBytes;
+  /** The approximate memory of the members' states. */
+  get memberBytes(): number {
+    return this.#memberBytes;
+  }
+
+  /** The approximate memory of the changes that some gateway has not fetched. */
+  get logBytes(): number {
+    return this.#logBytes;
   }
 
   /** True if no gateway has a lease, so that the room can be dropped. */
@@ -77,8 +82,7 @@ export class PresenceRoom {
 
   /**
    * Applies a request, and returns the members that it has refused. Returns undefined, and changes
-   * nothing, if the gateway must announce all its members. While `isFull`, no state may grow and
-   * no log is kept.
+   * nothing, if the gateway must announce all its members. While `isFull`, no state may grow.
    */
   apply(request: PresenceRequest, nowMs: number, isFull: boolean): string[] | undefined {
     const isHere = request.room === this.id;
@@ -95,7 +99,7 @@ export class PresenceRoom {
       this.#removeMembers(lease, (member) => !announced.has(member));
     }
     const refused = request.changes.filter((change) => !this.#change(lease, change, isFull));
-    this.#trim(isFull ? 0 : LOG_BYTES_MAX);
+    this.trim(LOG_BYTES_MAX);
     return refused.map(({ member }) => member);
   }
 
@@ -121,6 +125,19 @@ export class PresenceRoom {
       this.#leases.delete(gateway);
       this.#removeMembers(lease, () => true);
     }
+  }
+
+  /** Drops the changes that all gateways have, and the oldest ones beyond these bytes. */
+  trim(bytesMax: number): void {
+    const needed = Math.min(...Array.from(this.#leases.values(), ({ position }) => position));
+    const unneeded = needed - (this.#position - this.#log.length);
+    let count = 0;
+    for (const change of this.#log) {
+      if (count >= unneeded && this.#logBytes <= bytesMax) break;
+      this.#logBytes -= bytesOf(change);
+      count += 1;
+    }
+    this.#log.splice(0, count);
   }
 
   /** Returns false if there is no room for the change. */
@@ -162,18 +179,6 @@ export class PresenceRoom {
     this.#log.push(change);
     this.#logBytes += bytesOf(change);
     this.#position += 1;
-  }
-
-  #trim(bytesMax: number): void {
-    const needed = Math.min(...Array.from(this.#leases.values(), ({ position }) => position));
-    const unneeded = needed - (this.#position - this.#log.length);
-    let count = 0;
-    for (const change of this.#log) {
-      if (count >= unneeded && this.#logBytes <= bytesMax) break;
-      this.#logBytes -= bytesOf(change);
-      count += 1;
-    }
-    this.#log.splice(0, count);
   }
 }
 
