@@ -138,7 +138,7 @@ async function assemble(linked: Linked, file: string): Promise<ClassBuild> {
   const names = await portableNames(root, Object.keys(metafile.inputs), inputs);
   const start = hasAssets ? assetsPrelude(files) : "";
   const module = withAttachments(start + portableModule(code, sourceMap, names), {
-    files: sortedRecord(files, (bytes) => bytes.toString("base64")),
+    files: sortedRecord(files, (bytes) => bytes.toString("latin1")),
     packages: sortedRecord(packages, ({ manifest }) => manifest.version ?? ""),
   });
   const [native] = [...packages.keys()].sort();

@@ -6,6 +6,7 @@ import type { CodeBundle } from "#api/oaas/v1alpha1/index.ts";
 import type { BundleOwner, BundlePartConfigMap } from "#api/workload/oaas/classes/bundle.ts";
 import { renderBundlePart, splitBundle } from "#api/workload/oaas/classes/bundle.ts";
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
+import { hasAttachments } from "#workloads/runner/module-folder.ts";
 
 /** The byte of a gzip header that names the operating system, and its value for "unknown". */
 const SYSTEM_BYTE = { at: 9, unknown: 255 };
@@ -18,7 +19,10 @@ export interface PackedBundle {
 
 /** Compresses the module with gzip. The header has no timestamp and no operating system. */
 export function compress(module: string): Buffer {
-  const compressed = gzipSync(module, { level: constants.Z_BEST_COMPRESSION });
+  // The best level can take a minute for the escaped bytes of a WASM file.
+  const { Z_BEST_COMPRESSION, Z_DEFAULT_COMPRESSION } = constants;
+  const level = hasAttachments(module) ? Z_DEFAULT_COMPRESSION : Z_BEST_COMPRESSION;
+  const compressed = gzipSync(module, { level });
   compressed[SYSTEM_BYTE.at] = SYSTEM_BYTE.unknown;
   return compressed;
 }

@@ -16,7 +16,10 @@ const PACKAGE_NAME = /^(@[\w~-][\w.~-]*\/)?[\w~-][\w.~-]*$/;
 
 /** What a bundle needs besides its code. */
 export interface Attachments {
-  /** Contents in base64, by their path in the module's folder, with "/". */
+  /**
+   * Contents by their path in the module's folder, with "/". Each byte is a Latin-1 character,
+   * because base64 hides repetitions from gzip.
+   */
   readonly files: Readonly<Record<string, string>>;
   /** Versions of the packages that stay outside of the bundle, by name. */
   readonly packages: Readonly<Record<string, string>>;
@@ -51,9 +54,9 @@ export async function writeModule(
 ): Promise<void> {
   const folder = dirname(path);
   const { code, files, packages } = parseBundle(bundle);
-  for (const [file, base64] of Object.entries(files)) {
+  for (const [file, content] of Object.entries(files)) {
     if (!isFilePath(file)) throw new Error(`the bundle cannot have a file "${file}"`);
-    await writeFile(await withParent(join(folder, file)), base64, "base64");
+    await writeFile(await withParent(join(folder, file)), content, "latin1");
   }
   for (const name of Object.keys(packages)) {
     const target = PACKAGE_NAME.test(name) ? folderOf(name) : undefined;

@@ -1,6 +1,7 @@
 // Classes with aliases, JSX, WASM, assets and native packages. Each is built, checked by the runner
 // in a folder like that of a pod, and run there without its project.
 import { execFile } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -200,6 +201,18 @@ describe("WASM", () => {
     await writeFile(join(project, "node_modules/add/add_bg.wasm"), ADD_WASM);
     expect(await result('import { add } from "add";', "add(2, 3)")).toBe(5);
     expect(await readdir(join(home, "pod"))).toEqual(["add_bg.wasm", "class.mjs", "node_modules"]);
+  });
+
+  it("fits into ConfigMaps if it would when compressed alone, like that of tiktoken", async () => {
+    // Repetitions at a distance that is no multiple of three, which base64 would hide.
+    const blocks = Array.from({ length: 200 }, () => randomBytes(7_000));
+    await writeFiles(project, npmPackage("add", LOADS));
+    const wasm = Buffer.concat(blocks.flatMap((one) => [one, one, one]));
+    await writeFile(join(project, "node_modules/add/add_bg.wasm"), wasm);
+    expect(await built('import "add";', "1")).toMatchObject({
+      kind: "bundle",
+      imageReason: undefined,
+    });
   });
 
   it("of two packages must differ in its name or be equal", async () => {
