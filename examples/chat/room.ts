@@ -1,4 +1,4 @@
-import { method, OaaSError, OaaSObject, Table } from "oaas";
+import { method, OaaSError, OaaSObject, presence, Table } from "oaas";
 import { z } from "zod";
 
 const Post = z.object({ text: z.string().trim().min(1).max(2_000) });
@@ -21,10 +21,16 @@ export default class Room extends OaaSObject {
     return this.messages.push({ author: this.me(), text, at: new Date() });
   }
 
-  /** The newest messages. It does not read the caller, so all watchers share each run. */
+  /** The newest messages, and then each new one. It reads no caller, so all pages share a run. */
   @method({ readonly: true })
-  recent() {
-    return this.messages.list({ reverse: true, limit: PAGE_MESSAGES });
+  history() {
+    return this.messages.feed({ last: PAGE_MESSAGES });
+  }
+
+  /** Shows the caller to the others in the room. Nothing of this is stored. */
+  @method({ readonly: true })
+  enter() {
+    return presence<{ typing: boolean }>({ user: this.me().name.slice(0, 100) });
   }
 
   /** The messages before a key; the newest comes first. */

@@ -46,7 +46,7 @@ describe("layers", () => {
     ["hack/images/a.ts", "api/base/index.ts"],
     ["console/pages/a.tsx", "api/meta/b.ts"],
     ["console/client/a.ts", "cli/console/protocol.ts"],
-    ["examples/chat/page/main.ts", "examples/chat/room.ts"],
+    ["examples/chat/page/sign-in.ts", "examples/chat/room.ts"],
   ])("%s may import %s", (from, to) => {
     expect(refusalOf(from, to)).toBeUndefined();
   });

@@ -92,7 +92,7 @@ describe("a change of one file", () => {
     },
     {
       what: "the page of an example",
-      file: "examples/chat/page/main.ts",
+      file: "examples/chat/page/sign-in.ts",
       selects: ["e2e/applications", "guides/examples/chat", "guides/examples/projects"],
       spares: ["e2e/grid", "guides/first-class"],
     },

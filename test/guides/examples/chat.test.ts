@@ -91,6 +91,16 @@ function withDevelopmentToken(): void {
     }
   });
 
+  it("shows who is here and typing, until a page is left", async () => {
+    const shows = (text: string): Promise<void> =>
+      alice.until(`document.querySelector("#here").textContent === "Here: you, ${text}"`);
+    const bob = await enter("bob", "general");
+    await bob.type("unsent");
+    await shows("<i>Zoë</i>, bob (typing)");
+    await bob.send("Page.close");
+    await shows("<i>Zoë</i>");
+  });
+
   it("delivers what was typed during a restart of oaas dev once and in order", async () => {
     expect(await dev.stop()).toBe(0);
     await submit(alice, "text", "one");
