@@ -9,7 +9,7 @@ export const EXAMPLES = join(ROOT, "examples");
 
 /** What the examples install beside "oaas". */
 export const PACKAGES = [
-  ...["zod", "ai", "@ai-sdk/react", "react", "react-dom"],
+  ...["zod", "ai", "@ai-sdk/react", "react", "react-dom", "yjs", "y-protocols"],
   ...["@types/react", "@types/react-dom", ".bin/esbuild"],
 ];
 

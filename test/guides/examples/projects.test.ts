@@ -91,6 +91,7 @@ describe.each(NAMES)("%s", (name) => {
 
 it.each([
   ["chat", "sign in first"],
+  ["document", "you are not a member"],
   ["agent", "It is remembered"],
 ])("the page of the %s is built without the code of its class", async (name, textOfClass) => {
   const { scripts } = await manifestOf(join(EXAMPLES, name));
