@@ -84,6 +84,6 @@ it("recalls an old message, and repeats only the model call that has failed", as
   await long.answerTurn(await long.beginTurn({ message: { id: "q", role: "user", parts } }));
   const { messages } = await long.conversation();
   expect(messages.at(-1)?.parts.at(-1)).toMatchObject({ text: "I found: note 31415" });
-  expect(model.requests.map(({ length }) => length)).toEqual([51, 53, 53]);
+  expect(model.requests.map(({ length }) => length)).toEqual([50, 52, 52]);
   expect(await long.size()).toBe(size + 2);
 });

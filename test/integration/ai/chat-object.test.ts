@@ -10,7 +10,7 @@ import { startPlatform, type TestPlatform } from "#cli/test-platform/index.ts";
 import { link, makeFolder, ROOT, writeFiles } from "#test/integration/cli/project-folder.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { ObjectChatTransport, useObjectChat } from "#workloads/sdk/ai/client/index.ts";
-import type { ChatObject } from "#workloads/sdk/ai/index.ts";
+import type { ChatObject, TurnInput } from "#workloads/sdk/ai/index.ts";
 import type { Remote } from "#workloads/sdk/client/index.ts";
 import { renderHook } from "#workloads/sdk/react/testing/render-hook.ts";
 
@@ -68,8 +68,27 @@ const question = (id: string, text: string): UIMessage => ({
   parts: [{ type: "text", text }],
 });
 
+const picture = (url: string): TurnInput => ({
+  message: { id: "1", role: "user", parts: [{ type: "file", mediaType: "image/png", url }] },
+});
+
 async function stored(id: string): Promise<string[]> {
   return textsOf((await objectOf(id).conversation()).messages);
+}
+
+/** Begins a turn and its answer without a page. */
+async function begin(id: string, input: TurnInput) {
+  const turn = await objectOf(id).beginTurn(input);
+  return { turn, answered: objectOf(id).answerTurn(turn, { idempotencyKey: turn }) };
+}
+
+/** Lets the model ask for a payment, and returns the input that approves it. */
+async function approvalOf(id: string): Promise<TurnInput> {
+  const { answered } = await begin(id, { message: question("1", "q") });
+  (await model.next()).use("pay", 5);
+  await answered;
+  const part = (await objectOf(id).conversation()).messages[1]?.parts.findLast(isToolUIPart);
+  return { approvals: [{ id: part?.approval?.id ?? "", approved: true }] };
 }
 
 function open(id: string, user = "anna") {
@@ -128,12 +147,80 @@ it("goes on without its page; the user's other pages join, and other users wait"
   await second.shows("streaming", "q", "a b ");
   await other.shows("ready", "q");
   other.ask("me too");
-  await other.shows("error", "q");
+  await other.shows("error", "q", "me too");
   expect(other.hook.current.error).toMatchObject({ thrown: { code: "CHAT_BUSY" } });
   call.say("c").end();
   for (const page of [idle, second]) await page.shows("ready", "q", "a b c");
-  await other.shows("error", "q", "a b c");
+  await other.shows("error", "q", "a b c", "me too");
   expect(second.seen().filter((text) => !/^(q|(a (b c?)?)?)$/.test(text))).toEqual([]);
+});
+
+it("keeps a refused question, so that regenerating sends it and deletes no answer", async () => {
+  const page = open("retry", "ben");
+  const { answered } = await begin("retry", { message: question("1", "q") });
+  const call = await model.next();
+  await page.shows("ready", "q");
+  page.ask("mine");
+  await page.shows("error", "q", "mine");
+  call.say("a").end();
+  await answered;
+  await page.shows("error", "q", "a", "mine");
+  void page.hook.current.regenerate();
+  (await model.next()).say("b").end();
+  await page.shows("ready", "q", "a", "mine", "b");
+  expect(await stored("retry")).toEqual(["q", "a", "mine", "b"]);
+});
+
+it("joins a turn without a call from a page in error", async () => {
+  const page = open("lost");
+  page.ask("over budget");
+  await page.shows("error", "over budget");
+  await objectOf("lost").beginTurn({ message: question("2", "q") });
+  (await model.next()).say("a").end();
+  await page.shows("ready", "over budget", "q", "a");
+});
+
+it("stops a turn whose call has never started", async () => {
+  const chat = objectOf("unstarted");
+  await chat.beginTurn({ message: question("1", "q") });
+  await new ObjectChatTransport(chat).stop();
+  const isFree = async (): Promise<boolean> => (await chat.conversation()).turn === null;
+  await waitUntil(isFree, { what: "the end of the turn", deadlineMs: 30_000 });
+  expect(await stored("unstarted")).toEqual(["q"]);
+  for (const call of model.waiting.splice(0)) await call.closed();
+});
+
+it("lets only one call of its owner answer a turn", async () => {
+  const chat = objectOf("once");
+  const turn = await chat.beginTurn(await approvalOf("once"));
+  const foreign = objectOf("once", "ben").answerTurn(turn, { idempotencyKey: turn });
+  await expect(foreign).rejects.toThrow(/not open to this call/);
+  const answered = chat.answerTurn(turn, { idempotencyKey: turn });
+  const call = await model.next();
+  await expect(chat.answerTurn(turn)).rejects.toThrow(/not open to this call/);
+  call.say("paid").end();
+  await answered;
+  expect([await chat.payments(), await stored("once")]).toEqual([
+    [5],
+    ["q", "[output-available]paid"],
+  ]);
+});
+
+it("tells the model that an approved tool may have run before a failure", async () => {
+  const approval = await approvalOf("doubt");
+  const failure = (await begin("doubt", approval)).answered.catch(String);
+  for (let tries = 0; tries < 3; tries += 1) {
+    (await model.next()).send({ type: "error", error: "overloaded" }).end();
+  }
+  expect(await failure).toMatch(/has failed/);
+  expect(await stored("doubt")).toEqual(["q", "[output-error]"]);
+  await expect(objectOf("doubt").beginTurn(approval)).rejects.toThrow(/no such approval/);
+  const { answered } = await begin("doubt", { message: question("2", "did you pay?") });
+  const call = await model.next();
+  call.say("maybe").end();
+  await answered;
+  expect(call.prompt).toMatch(/"pay".*may have run/);
+  expect(await objectOf("doubt").payments()).toEqual([5]);
 });
 
 it("stops the model, stores the partial answer, and gives it to the next prompt", async () => {
@@ -257,13 +344,24 @@ it.each<[string, unknown, RegExp]>([
   ["an approval without a decision", { approvals: [{ id: "a" }] }, /give message, or approvals/],
   ["a system message", { message: { ...question("1", "q"), role: "system" } }, /the role "user"/],
   ["a message without parts", { message: { id: "1", role: "user" } }, /parts of text/],
+  ["a relative file URL", picture("/uploads/a.png"), /parts\[0\]\.url must be an absolute/],
+  ["a file URL of one page", picture("blob:null/1"), /parts\[0\]\.url must be an absolute/],
+  ["a file URL without a host", picture("https://"), /parts\[0\]\.url must be an absolute/],
   ["a large message", { message: question("1", "x".repeat(140_000)) }, /131072 bytes.*URL/],
 ])("refuses %s, and stores nothing", async (_, input, message) => {
   await expect(objectOf("bad").beginTurn(input as never)).rejects.toThrow(message);
   expect(await objectOf("bad").conversation()).toEqual({ messages: [], turn: null });
 });
 
-it("gives a model only the latest messages that fit into a record", async () => {
+it("accepts a file as a data URL", async () => {
+  const { answered } = await begin("file", picture("data:image/png;base64,AAAA"));
+  const call = await model.next();
+  call.say("ok").end();
+  await answered;
+  expect(call.prompt).toContain("AAAA");
+});
+
+it("gives a model only the latest messages that fit, beginning with a question", async () => {
   const chat = objectOf("long");
   for (const letter of ["a", "b", "c"]) {
     const turn = await chat.beginTurn({ message: question(letter, letter.repeat(100_000)) });
@@ -272,6 +370,7 @@ it("gives a model only the latest messages that fit into a record", async () => 
     call.say("ok").end();
     await answered;
     expect(call.prompt.includes("aaaa")).toBe(letter !== "c");
+    expect(JSON.parse(call.prompt)).toHaveProperty([0, "role"], "user");
   }
 });
 

@@ -19,17 +19,30 @@ import {
 } from "#workloads/sdk/classes/index.ts";
 
 import { relayAnswer, type Chunks } from "./answer.ts";
-import { LATEST_ROWS_MAX, latestOf, parseTurnInput, promptOf, withApprovals } from "./messages.ts";
+import {
+  LATEST_ROWS_MAX,
+  latestOf,
+  parseTurnInput,
+  promptOf,
+  settled,
+  withApprovals,
+} from "./messages.ts";
 import type { Conversation, TurnEnd, TurnInput } from "./protocol.ts";
 
 const ANSWER = { attempts: 3, timeout: 300_000 };
 /** After this time a turn blocks no other, because its call may have been cancelled. */
 const TURN_MS = ANSWER.attempts * ANSWER.timeout;
 
-interface Turn {
+interface Claim {
+  /** The id of the turn. */
   readonly id: string;
   /** The id of the caller; empty for an anonymous one. */
   readonly owner: string;
+  /** The id of the call that answers; null until one has claimed the turn. */
+  readonly call: string | null;
+}
+
+interface Turn extends Claim {
   readonly beganAtMs: number;
 }
 
@@ -39,8 +52,9 @@ interface Answer<Message> extends TurnEnd {
 
 /** The methods that the workflow calls. */
 interface Own<Message> {
+  claimTurn(claim: Claim): void;
   readTurn(turn: string): Message[];
-  endTurn(end: { turn: string; message: Message | undefined }): void;
+  endTurn(end: { claim: Claim; message: Message | undefined }): void;
 }
 
 /**
@@ -86,7 +100,7 @@ export abstract class ChatObject<Message extends UIMessage = UIMessage> extends 
   /** A readonly method that returns the latest messages, and the caller's open turn. */
   async conversation(): Promise<Conversation<Message>> {
     const { turn } = this;
-    const isOwn = turn !== null && turn.owner === (currentCaller()?.id ?? "");
+    const isOwn = turn !== null && turn.owner === callerId();
     return { messages: latestOf(await rowsOf(this.messages)), turn: isOwn ? turn.id : null };
   }
 
@@ -100,6 +114,7 @@ export abstract class ChatObject<Message extends UIMessage = UIMessage> extends 
       const message = "an answer is still being written: wait for it, or stop it";
       throw new OaaSError(message, { code: "CHAT_BUSY" });
     }
+    if (this.turn !== null) await this.endTurn({ claim: this.turn });
     const rows = await rowsOf(this.messages);
     if ("message" in parsed) {
       const replaced = rows.findIndex(({ value }) => value.id === parsed.message.id);
@@ -109,27 +124,30 @@ export abstract class ChatObject<Message extends UIMessage = UIMessage> extends 
       store(this.messages, rows[0], withApprovals(rows[0]?.value, parsed.approvals));
     }
     const id = crypto.randomUUID();
-    this.turn = { id, owner: currentCaller()?.id ?? "", beganAtMs: Date.now() };
+    this.turn = { id, owner: callerId(), call: null, beganAtMs: Date.now() };
     return id;
   }
 
   /**
    * An interruptible workflow that emits the chunks of a turn's answer, and then stores it. Call it
-   * with the turn as its idempotency key. An interruption stores the part that was emitted.
+   * with the turn as its idempotency key. An interruption stores the part that was emitted. Throws
+   * an OaaSError if another user has begun the turn, or another call answers it.
    */
   async answerTurn(turn: string): Promise<TurnEnd> {
     const self = remote<Own<Message>>(this.ref);
     const step = this["step"] as Step;
+    const claim: Claim = { id: turn, owner: callerId(), call: this["callId"] as string };
     const respond = this.respond.bind(this);
     let answer: Answer<Message> = { isStopped: true };
     let failure: unknown;
     try {
-      const messages = (await self.readTurn(turn)) as Message[];
+      await self.claimTurn(claim);
+      const messages = await self.readTurn(turn);
       answer = await step("answer", answering(messages, respond), ANSWER);
     } catch (cause: unknown) {
       if (!(cause instanceof Interrupted)) failure = cause;
     }
-    const end = { turn, message: answer.message };
+    const end = { claim, message: answer.message };
     // An interruption that no step has thrown is thrown once by the next call, instead of running.
     await self.endTurn(end).catch((cause: unknown) => {
       if (cause instanceof Interrupted) return self.endTurn(end);
@@ -142,18 +160,29 @@ export abstract class ChatObject<Message extends UIMessage = UIMessage> extends 
   }
 
   /** @internal */
-  protected async readTurn(turn: string): Promise<Message[]> {
-    if (this.turn?.id === turn) return latestOf(await rowsOf(this.messages));
-    throw new OaaSError("that turn is not open: call beginTurn first");
+  protected claimTurn(claim: Claim): void {
+    if (!admits(this.turn, claim)) {
+      const fix = "call beginTurn first, and give its result as the idempotency key";
+      throw new OaaSError(`that turn is not open to this call: ${fix}`);
+    }
+    this.turn = { ...this.turn, call: claim.call };
   }
 
   /** @internal */
-  protected async endTurn({ turn, message }: { turn: string; message?: Message }): Promise<void> {
-    if (this.turn?.id !== turn) return;
+  protected async readTurn(turn: string): Promise<Message[]> {
+    if (this.turn?.id === turn) return latestOf(await rowsOf(this.messages));
+    throw new OaaSError("that turn has expired: ask again");
+  }
+
+  /** @internal */
+  protected async endTurn({ claim, message }: { claim: Claim; message?: Message }): Promise<void> {
+    if (!admits(this.turn, claim)) return;
     this.turn = null;
-    if (message === undefined || message.parts.every(({ type }) => type === "step-start")) return;
     const [last] = await this.messages.list({ reverse: true, limit: 1 });
-    store(this.messages, last?.value.id === message.id ? last : undefined, message);
+    const hasContent = message?.parts.some(({ type }) => type !== "step-start") === true;
+    const ended = hasContent ? message : last?.value;
+    if (ended === undefined) return;
+    store(this.messages, last?.value.id === ended.id ? last : undefined, settled(ended));
   }
 
   // Node strips the types of this file, and cannot run the syntax of decorators.
@@ -162,9 +191,19 @@ export abstract class ChatObject<Message extends UIMessage = UIMessage> extends 
     method({ readonly: true })(prototype.conversation, "conversation");
     method()(prototype.beginTurn, "beginTurn");
     method({ workflow: true, interruptible: true })(prototype.answerTurn, "answerTurn");
+    method({ access: "Private" })(prototype.claimTurn, "claimTurn");
     method({ readonly: true, access: "Private" })(prototype.readTurn, "readTurn");
     method({ access: "Private" })(prototype.endTurn, "endTurn");
   }
+}
+
+function callerId(): string {
+  return currentCaller()?.id ?? "";
+}
+
+/** Only one call of its owner may answer or end a turn, or an approved tool could run twice. */
+function admits(turn: Turn | null, { id, owner, call }: Claim): turn is Turn {
+  return turn?.id === id && turn.owner === owner && (turn.call ?? call) === call;
 }
 
 /** The step of an answer. After approvals, it continues the last message. */

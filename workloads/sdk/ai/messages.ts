@@ -11,6 +11,7 @@ export const LATEST_ROWS_MAX = 50;
 const LATEST_BYTES_MAX = 240 * 1024;
 const MESSAGE_BYTES_MAX = 128 * 1024;
 const REASON_LENGTH_MAX = 1_000;
+const IN_DOUBT = "The result is lost, but the tool may have run. Check before you call it again.";
 
 type Part = UIMessage["parts"][number];
 
@@ -26,8 +27,17 @@ export async function parseTurnInput(input: unknown): Promise<TurnInput> {
   const checked = await safeValidateUIMessages({ messages: [message] });
   const parsed = checked.success ? checked.data[0] : undefined;
   const isOwn = ({ type }: Part): boolean => /^(text$|file$|data-)/.test(type);
-  if (parsed?.role === "user" && parsed.parts.every(isOwn)) return { message: parsed };
-  throw new OaaSError('message needs an id, the role "user", and parts of text, files or data');
+  if (parsed?.role !== "user" || !parsed.parts.every(isOwn)) {
+    throw new OaaSError('message needs an id, the role "user", and parts of text, files or data');
+  }
+  const at = parsed.parts.findIndex((part) => part.type === "file" && !isFileUrl(part.url));
+  if (at === -1) return { message: parsed };
+  throw new OaaSError(`message.parts[${at}].url must be an absolute https:, http: or data: URL`);
+}
+
+/** A stored URL that no model can read would also fail the answers to all later questions. */
+function isFileUrl(url: string): boolean {
+  return /^(https?:|data:[^,]*,)/i.test(url) && URL.canParse(url);
 }
 
 function isApproval(value: unknown): value is Approval {
@@ -56,12 +66,25 @@ export function withApprovals<Message extends UIMessage>(
     if (decision === undefined) return part;
     const reason = decision.reason === undefined ? {} : { reason: decision.reason };
     const approval = { ...part.approval, approved: decision.approved, ...reason };
-    return { ...part, state: "approval-responded", approval } as Part;
+    return { ...part, state: "approval-responded", approval };
   });
   const isDecided = (part: Part): boolean =>
     isToolUIPart(part) && part.state === "approval-responded";
   if (message !== undefined && parts.some(isDecided)) return { ...message, parts };
   throw new OaaSError("the last answer waits for no such approval", { code: "NO_APPROVAL" });
+}
+
+/**
+ * The message at the end of its turn. A decided call that a failure or a stop has left without a
+ * result gets one, so that no later turn runs it, and the model knows that it may have run.
+ */
+export function settled<Message extends UIMessage>(message: Message): Message {
+  const parts = message.parts.map((part: Part): Part => {
+    if (!isToolUIPart(part) || part.state !== "approval-responded") return part;
+    if (!part.approval.approved) return { ...part, state: "output-denied" } as Part;
+    return { ...part, state: "output-error", errorText: IN_DOUBT } as Part;
+  });
+  return { ...message, parts };
 }
 
 /** As many messages as fit into a record, oldest first, from rows that begin with the newest. */
@@ -73,16 +96,15 @@ export function latestOf<Message>(rows: readonly Row<Message>[]): Message[] {
 
 /**
  * The messages for a model. Providers refuse a call of a tool without a result, which a stop or an
- * undecided approval leaves behind. Only the decided calls of the last message are still to run.
+ * undecided approval leaves behind. Several also refuse a prompt that begins with an answer.
  */
 export function promptOf<Message extends UIMessage>(messages: readonly Message[]): Message[] {
-  return messages.map((message, at) => {
-    const isKept = (part: Part): boolean =>
-      !isToolUIPart(part) ||
-      part.state.startsWith("output-") ||
-      (part.state === "approval-responded" && at === messages.length - 1);
-    return { ...message, parts: message.parts.filter(isKept) };
-  });
+  const isKept = (part: Part): boolean =>
+    !isToolUIPart(part) || part.state.startsWith("output-") || part.state === "approval-responded";
+  const first = messages.findIndex(({ role }) => role !== "assistant");
+  return messages
+    .slice(Math.max(first, 0))
+    .map((message) => ({ ...message, parts: message.parts.filter(isKept) }));
 }
 
 function bytesOf(value: unknown): number {

@@ -69,14 +69,24 @@ export class ObjectChatTransport<
   }
 
   /**
-   * Stops the answer that is being followed, if there is one. Resolves when that request is stored.
-   * The chunks end once the object has stored the partial answer.
+   * Stops the answer that is being followed, or else the caller's open turn. Resolves when that
+   * request is stored. The chunks end once the object has stored the partial answer.
    */
   async stop(): Promise<void> {
+    if (this.#open.size === 0) return await this.#stopUnfollowed();
     // A request that has failed has nothing to stop, and reports its error to the `Chat`.
     for (const request of await Promise.allSettled(this.#open)) {
       if (request.status === "fulfilled") await request.value.call.interrupt();
     }
+  }
+
+  async #stopUnfollowed(): Promise<void> {
+    const { turn } = await this.#chat.conversation();
+    // A question that was sent meanwhile is not meant.
+    if (turn === null || this.isBusy) return;
+    // Only its call ends a turn, and the request that starts it may have been lost.
+    const call = await start(this.#chat).answerTurn(turn, { idempotencyKey: turn });
+    await call.interrupt();
   }
 
   async #request(

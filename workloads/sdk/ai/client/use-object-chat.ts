@@ -19,6 +19,16 @@ export type ObjectChatOptions<Message extends UIMessage = UIMessage> = Omit<
   readonly throttle?: number;
 };
 
+/** What the hook remembers between two results of its watch. */
+interface Memory {
+  /** The messages of the previous result. */
+  stored: readonly UIMessage[];
+  /** Whether the page ends with a question that the object has not taken. */
+  hasUnsent: boolean;
+  /** The turn that was joined last. */
+  joined: string | null;
+}
+
 /**
  * `useChat` of the AI SDK for a subclass of `ChatObject`. It loads the latest messages and keeps
  * them current, joins an answer that the same user has begun on any page, and sends approvals once
@@ -41,9 +51,10 @@ export function useObjectChat<Message extends UIMessage = UIMessage>(
   options: ObjectChatOptions<Message> = {},
 ): UseChatHelpers<Message> {
   const subject = { hook: "useObjectChat", object: chat, method: "", argument: undefined };
-  const { id, transport, stop } = usePerSubject(subject, () => {
+  const { id, transport, stop, memory } = usePerSubject(subject, () => {
     const made = new ObjectChatTransport(chat);
-    return { id: randomKey(), transport: made, stop: () => made.stop() };
+    const empty: Memory = { stored: [], hasUnsent: false, joined: null };
+    return { id: randomKey(), transport: made, stop: () => made.stop(), memory: empty };
   });
   const sendAutomaticallyWhen = lastAssistantMessageIsCompleteWithApprovalResponses;
   const helpers = useChat<Message>({ sendAutomaticallyWhen, ...options, id, transport });
@@ -53,9 +64,20 @@ export function useObjectChat<Message extends UIMessage = UIMessage>(
   const { data, error } = useWatch(isIdle ? chat : undefined, "conversation");
   useEffect(() => {
     if (data === undefined || transport.isBusy) return;
-    setMessages(data.messages);
-    // After an error, joining again could repeat that error without end.
-    if (data.turn !== null && status === "ready") void resumeStream();
+    setMessages((shown) => {
+      // Without its refused question, `regenerate` would replace the answer before it.
+      const known = new Set([...memory.stored, ...data.messages].map((message) => message.id));
+      const unsent = shown.slice(-1).filter((last) => last.role === "user" && !known.has(last.id));
+      memory.hasUnsent = unsent.length > 0;
+      return [...data.messages, ...unsent];
+    });
+    memory.stored = data.messages;
+    // A joined answer would appear below the refused question.
+    if (data.turn === null || memory.hasUnsent) return;
+    // Joining also starts a call whose request was lost, but could repeat an error without end.
+    if (status === "error" && data.turn === memory.joined) return;
+    memory.joined = data.turn;
+    void resumeStream();
     // Only new data counts. Older data would undo the approvals that the user is giving.
   }, [data]);
   useEffect(() => {
