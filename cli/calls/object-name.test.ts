@@ -74,6 +74,13 @@ describe("fields on the command line", () => {
     expect(await typeChanges(gateway, name, fields)).toEqual([]);
   });
 
+  it("a row gets a warning", async () => {
+    const gateway = { ask: () => Promise.resolve('{"entries":{}}') } as never;
+    expect(await typeChanges(gateway, { cls: "a.B", id: "c" }, { "bids/1": 2 })).toEqual([
+      expect.stringContaining("if bids/1 is a row, open feeds"),
+    ]);
+  });
+
   it.each(["count", "=3"])("%s is refused", (text) => {
     expect(() => parseFields([text])).toThrow("is no field");
   });

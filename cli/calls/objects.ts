@@ -1,5 +1,6 @@
 // Reads and writes objects as a class's author sees them: as fields with JSON values.
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
+import { ROW_SEPARATOR } from "#api/workload/oaas/classes/tables.ts";
 
 import { Problem } from "../problem.ts";
 import { pathOf, TooManyRows, type GatewayClient } from "./gateway.ts";
@@ -8,6 +9,7 @@ import type { ObjectName } from "./object-name.ts";
 /** The entry type "bytes", which all entries that classes write have. */
 const BYTES = 0;
 const PAGE = 1000;
+const UNNOTICED_ROW = "open feeds and size() miss this write: change rows in a method instead";
 
 /**
  * The fields and rows of an object, by name. An entry that is no JSON is given as text. If there
@@ -37,7 +39,7 @@ export async function getObject(
 
 /**
  * A warning for each field whose stored value has another JSON type than the new one. It is no
- * refusal, because only the class knows which types a field accepts.
+ * refusal, because only the class knows which types a field accepts. Rows get a warning too.
  */
 export async function typeChanges(
   gateway: GatewayClient,
@@ -49,7 +51,9 @@ export async function typeChanges(
     if (cause instanceof Problem) return {};
     throw cause;
   });
-  return Object.entries(stored).flatMap(([field, old]: [string, unknown]) => {
+  const row = Object.keys(fields).find((key) => key.includes(ROW_SEPARATOR));
+  const ofRows = row === undefined ? [] : [`if ${row} is a row, ${UNNOTICED_ROW}`];
+  const ofTypes = Object.entries(stored).flatMap(([field, old]: [string, unknown]) => {
     const value = Object.hasOwn(fields, field) ? fields[field] : null;
     const [before, after] = [jsonTypeOf(old), jsonTypeOf(value)];
     if (old === null || value === null || before === after) return [];
@@ -59,6 +63,7 @@ export async function typeChanges(
         `and calls fail if its class expects the former${advice}`,
     ];
   });
+  return [...ofRows, ...ofTypes];
 }
 
 function jsonTypeOf(value: unknown): string {

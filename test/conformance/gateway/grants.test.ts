@@ -44,6 +44,7 @@ export default class Room extends OaaSObject {
   }
 
   private member() {
+    if (this.banned === "key:bug") throw new TypeError("a bug");
     if (this.caller!.id === this.banned) throw new OaaSError("members only");
     return this.caller!.id.slice("key:".length);
   }
@@ -174,6 +175,20 @@ it("ends feed and presence of a removed member", async () => {
   const refusal = { status: 422, message: "members only" };
   expect([rows.error, anna.error]).toMatchObject([refusal, refusal]);
   await expect(roomOf("club").history()).rejects.toMatchObject({ status: 400 });
+});
+
+it("continues when a bug in the granting method is fixed", async () => {
+  const room = roomOf("buggy", "user1");
+  const rows = follow(room);
+  const errors = () => bed.metric('oaas_gateway_watches_ended_total{reason="error"}');
+  const before = await errors();
+  await until(() => rows.resets === 1);
+  await room.add({ ban: "bug" });
+  await waitUntil(async () => (await errors()) > before, { what: "an error", deadlineMs: 60_000 });
+  await room.add({ text: "meanwhile" });
+  await room.add({ ban: "none" });
+  await until(() => rows.values.length > 0 || rows.error !== undefined);
+  expect(rows).toEqual({ values: ["meanwhile"], resets: 1, error: undefined });
 });
 
 it("renders through the hooks, with typed arguments", async () => {

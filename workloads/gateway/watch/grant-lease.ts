@@ -6,12 +6,14 @@ import { isDeepStrictEqual } from "node:util";
 
 import type { Clock } from "#api/base/index.ts";
 import { GRANT_MS, type Grant } from "#api/workload/oaas/calls/grants.ts";
-import type { CallFault, RestFault } from "#workloads/core/net/rest/index.ts";
+import { restFault, type CallFault, type RestFault } from "#workloads/core/net/rest/index.ts";
 
 import { mayPass, OLD_MEMBER } from "./outcomes.ts";
 
 /** A grant of this age is renewed, so that a busy client does not wait for the renewal. */
 export const RENEW_MS = 3_000;
+
+const TOO_SLOW = restFault(504, "TIMEOUT", `the method must grant within ${GRANT_MS} ms`);
 
 /** The client's stream, as its watcher offers it. */
 export interface Outlet {
@@ -53,6 +55,8 @@ export class GrantLease {
   #isAsking = true;
   /** Set by a change of the object, and reset by the next request for a run. */
   #hasChanged = false;
+  /** Whether the last grant had run out when it arrived. */
+  #wasLate = false;
 
   constructor(outlet: Outlet, clock: Clock, start: StartDelivery) {
     this.outlet = outlet;
@@ -68,6 +72,10 @@ export class GrantLease {
       this.#started = { grant, delivery };
     } else if (!isDeepStrictEqual(grant, this.#started.grant)) return this.outlet.restart();
     this.#grantedAtMs = Math.max(this.#grantedAtMs, startedAtMs);
+    const isLate = this.#clock.monotonicMs() - this.#grantedAtMs >= GRANT_MS;
+    // One late run may have waited for a pod.
+    if (isLate && this.#wasLate) return this.outlet.fail(TOO_SLOW);
+    this.#wasLate = isLate;
     this.#isAsking = false;
     this.resume();
   }

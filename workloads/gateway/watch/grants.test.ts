@@ -5,7 +5,7 @@ import { describe, expect, it } from "@jest/globals";
 import { joined } from "#api/base/index.ts";
 import { ReadFeedRequestSchema, ReadFeedResponseSchema } from "#api/gen/oaas-live_pb.ts";
 import { AwaitVersionResponseSchema, Method } from "#api/gen/oaas-stream_pb.ts";
-import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { GRANT_HEADER, GRANT_MS } from "#api/workload/oaas/calls/grants.ts";
 import { PRESENCE_MAX } from "#api/workload/oaas/calls/presence-limits.ts";
 import { REASON_ROWS, type Reason } from "#api/workload/reasons.ts";
@@ -281,6 +281,21 @@ describe("a feed", () => {
     const client = stage.follow("anna");
     await stage.pass();
     expect(rowsOf(client)).toEqual(["reset"]);
+  });
+
+  it("is refused if the method is slower than its grant lasts", async () => {
+    const stage = new Stage("feed");
+    const [bed] = stage.gateways;
+    const { member } = bed;
+    bed.member = (call, reply) => {
+      if (call.method !== Method.INVOKE_OBJ) return member?.(call, reply);
+      const answer = bed.method({ payload: "", options: {}, principal: "" });
+      const response = encoded(InvocationResponseSchema, typeof answer === "string" ? {} : answer);
+      return stage.time.schedule(GRANT_MS, () => reply({ ...failedReply(0, 0, "", ""), response }));
+    };
+    const client = stage.follow("anna");
+    await stage.pass(2 * GRANT_MS + SOON_MS);
+    expect([client.status, client.text]).toEqual([504, expect.stringContaining("within 5000 ms")]);
   });
 
   it("is refused if the method grants something else", async () => {

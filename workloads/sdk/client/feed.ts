@@ -11,7 +11,7 @@ import type { WatchOptions } from "./remote.ts";
 /**
  * Returns the methods of an object that grant a feed, as streams of pages. Each row comes once and
  * in order, also across reconnections, unless a page announces a reset. Leaving the loop closes the
- * feed. Fails like `watch`.
+ * feed. Fails like `watch`, but an open feed waits until a bug in the method is fixed.
  *
  * @example
  * ```ts
@@ -53,7 +53,8 @@ async function* pagesOf(
   let [cursor, expectsMore] = ["", true];
   const request = (): GatewayRequest =>
     cursor === "" ? call : { ...call, headers: { ...call.headers, "last-event-id": cursor } };
-  for await (const events of batchesOf({ gateway, request, hasWorked: false }, signal)) {
+  const subscription = { gateway, request, outlastsBugs: true, hasWorked: false };
+  for await (const events of batchesOf(subscription, signal)) {
     for (const { event, id = "", data } of events) {
       if (signal?.aborted === true) return;
       // A new connection begins with a page even if nothing has happened.

@@ -25,7 +25,7 @@ type Options = PresenceOptions<unknown, unknown>;
 
 /**
  * Returns the methods of an object that grant presence, as memberships. A membership begins when it
- * is first read, and ends with the loop. Fails like `watch`.
+ * is first read, and ends with the loop. Fails like `feed`.
  *
  * @example
  * ```ts
@@ -91,7 +91,7 @@ class OwnMember implements Membership<unknown, unknown> {
       // oxlint-disable-next-line no-console -- the refusal is retried, and shows nowhere else
       if (fault?.status === 429) console.warn(`oaas: presence is refused: ${fault.message}`);
     };
-    this.#subscription = { gateway, request, onEnded, hasWorked: false };
+    this.#subscription = { gateway, request, onEnded, outlastsBugs: true, hasWorked: false };
   }
 
   readonly set = (state: unknown): void => {

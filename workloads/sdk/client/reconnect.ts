@@ -13,6 +13,8 @@ export interface Subscription {
   readonly request: () => GatewayRequest;
   /** Called when a connection has ended, with its fault if it has one. */
   readonly onEnded?: (fault: Fault | undefined) => void;
+  /** If true, an exception of the method is retried once the stream has worked. */
+  readonly outlastsBugs?: boolean;
   /** Set by the first event. Until then the address may be wrong, so the retries end. */
   hasWorked: boolean;
 }
@@ -45,7 +47,7 @@ export async function* batchesOf(
       firstFailureMs ??= performance.now();
       const isOver =
         !subscription.hasWorked && performance.now() - firstFailureMs >= gateway.retryMs;
-      if (fault.status === 401 ? !mayRenew : isOver || !isPassing(fault))
+      if (fault.status === 401 ? !mayRenew : isOver || !isPassing(fault, subscription))
         throw new CallError(fault);
     }
     wasUnauthenticated = fault?.status === 401;
@@ -88,8 +90,9 @@ async function* connection(
   }
 }
 
-/** Whether a fault is temporary. An exception of the method and an unsupported feature are not. */
-function isPassing({ status, code }: Fault): boolean {
-  if (status === 501 || code === "SYSTEM_ERROR") return false;
+/** Whether a fault is temporary. An unsupported feature is not. */
+function isPassing({ status, code }: Fault, { outlastsBugs, hasWorked }: Subscription): boolean {
+  if (code === "SYSTEM_ERROR") return outlastsBugs === true && hasWorked;
+  if (status === 501) return false;
   return status === 0 || status === 429 || status >= 500;
 }

@@ -3,6 +3,7 @@
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { ROWS_MAX } from "#api/workload/oaas/classes/tables.ts";
 import { EFFECT_BYTES_MAX } from "#api/workload/oaas/calls/write-limits.ts";
+import { rowHashOf } from "#workloads/core/grid/feeds/index.ts";
 
 import type { Batch, ObjectState } from "../../object-client.ts";
 import { Backlog } from "../state/backlog.ts";
@@ -135,7 +136,10 @@ export class CallState {
     const { stored, system, entries } = this.#source;
     const recorded = system.tables.get(name);
     const backlog = this.#backlogOf(name, recorded);
-    const record = recorded ?? backlog?.firstRecord;
+    const known = recorded ?? backlog?.firstRecord;
+    // Rows that were written without a checksum start one at a value that tells them from others.
+    const first = (): number => rowHashOf({ key: name, json: String(stored?.version), note: "" });
+    const record = known && { ...known, sum: known.sum ?? first() };
     const rows = new Rows(name, {
       record: record ?? NO_ROWS,
       source: stored === undefined ? undefined : entries,

@@ -1,5 +1,5 @@
 // Turns a grant that a method has returned into its answer to the gateway.
-import { GRANT_HEADER, GRANT_RUN } from "#api/workload/oaas/calls/grants.ts";
+import { GRANT_HEADER, GRANT_MS, GRANT_RUN } from "#api/workload/oaas/calls/grants.ts";
 import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 
 import { FunctionError } from "../../errors.ts";
@@ -14,7 +14,7 @@ export function isGrantRun({ call }: MethodCall): boolean {
 
 /** Throws if the caller cannot use a grant, or the method cannot give one. */
 export function grantAnswerOf(what: MethodCall, { grant }: Granted): Answer {
-  const { name, options } = what;
+  const { name, options, world, ref, startMs } = what;
   const { kind } = grant;
   if (options.readonly !== true || options.stateless === true) {
     throw new Error(`${name} returns a ${kind}, so it must be readonly and not stateless`);
@@ -22,6 +22,10 @@ export function grantAnswerOf(what: MethodCall, { grant }: Granted): Answer {
   if (!isGrantRun(what)) {
     const fix = `open it with ${kind}(object).${name}() of the client`;
     throw new FunctionError("INVALID_REQUEST", `${name} returns a ${kind}, not a value: ${fix}`);
+  }
+  if (performance.now() - startMs >= GRANT_MS) {
+    const effect = `so its callers get no ${kind}: make it faster`;
+    world.warn(`${name} has taken ${GRANT_MS / 1_000} seconds or more, ${effect}`, ref);
   }
   const headers = { "content-type": "application/json", [GRANT_HEADER]: "true" };
   return { payload: JSON.stringify(grant), headers };

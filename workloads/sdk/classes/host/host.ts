@@ -98,7 +98,8 @@ function handlerOf(hosted: HostedClass, name: string, options: MethodOptions): F
   return async (call) => {
     if (call.check !== undefined && options.workflow !== true) throw new NoWorkflow();
     const { remainingMs } = call;
-    const endMs = performance.now() + remainingMs - Math.min(ANSWER_MS, remainingMs * ANSWER_SHARE);
+    const startMs = performance.now();
+    const endMs = startMs + remainingMs - Math.min(ANSWER_MS, remainingMs * ANSWER_SHARE);
     if (call.object === undefined && options.stateless !== true) {
       const route = options.http === undefined ? "invokes" : "http";
       const path = `/api/class/${call.class}/objects/ID/${route}/${name}`;
@@ -118,7 +119,7 @@ function handlerOf(hosted: HostedClass, name: string, options: MethodOptions): F
     }
     const ref = ObjectRef.from(call.class, call.partition, call.object ?? "none");
     const world = call.check === undefined ? hosted.world : checkWorldOf(hosted.world, call.check);
-    const what: MethodCall = { ...hosted, world, name, options, ref, call, endMs };
+    const what: MethodCall = { ...hosted, world, name, options, ref, call, startMs, endMs };
     const run = (): Promise<Answer> => callWithRetries(what);
     return await (call.carried?.isUnsynced === true ? runUnsynced(what, run) : run());
   };

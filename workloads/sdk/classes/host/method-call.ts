@@ -42,6 +42,8 @@ export interface MethodCall extends HostedClass {
   readonly options: MethodOptions;
   readonly ref: ObjectRef;
   readonly call: Invocation;
+  /** When the call has reached the host, on the clock of performance.now(). */
+  readonly startMs: number;
   /** The latest time at which the method is abandoned, on the clock of performance.now(). */
   readonly endMs: number;
   /** The method is the condition of a workflow, which reads the newest state and nothing else. */

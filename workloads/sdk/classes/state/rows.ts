@@ -164,11 +164,8 @@ export class Rows {
   }
 
   /** The checksum of the table after these changes. `size` must have read the former rows. */
-  checksumAfter({ sets, deletes }: RowChanges): number | undefined {
-    const { rows, sum } = this.#start.record;
-    if (sets.size + deletes.length === 0) return sum;
-    // Rows that were written without a checksum count as 1, which only tells them from no rows.
-    let checksum = sum ?? rows;
+  checksumAfter({ sets, deletes }: RowChanges): number {
+    let checksum = this.#start.record.sum ?? 0;
     for (const key of [...sets.keys(), ...deletes]) {
       const hashOf = (row: Encoded | undefined): number =>
         row === undefined ? 0 : rowHashOf({ key: entryKeyOf(this.#name, key), ...row });

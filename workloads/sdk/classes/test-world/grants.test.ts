@@ -30,6 +30,7 @@ class Room extends OaaSObject {
     this.banned = id;
   }
   all(): unknown {
+    this.user();
     return this.rows.list();
   }
   history(last?: number): unknown {
@@ -38,6 +39,10 @@ class Room extends OaaSObject {
   }
   enter(): unknown {
     return presence({ user: this.user() });
+  }
+  async visit(): Promise<unknown> {
+    await this.object("t.Room/0/house").invoke("all");
+    return presence({ user: "guest" });
   }
   nested(): unknown {
     return { feed: this.rows.feed() };
@@ -59,7 +64,7 @@ expose(Room, {
     ["post", "put", "edit", "remove", "clear", "ban", "writing"].map((name) => [name, {}]),
   ),
   ...Object.fromEntries(
-    ["all", "history", "enter", "nested", "nameless"].map((name) => [name, readonly]),
+    ["all", "visit", "history", "enter", "nested", "nameless"].map((name) => [name, readonly]),
   ),
 });
 
@@ -113,6 +118,30 @@ it.each([1, 2, 3, 4, 5])(
     }
   },
 );
+
+it("ends a membership that another object refuses", async () => {
+  const { world, as } = open();
+  const lists = as("anna").presence("t.Room", "a", "visit")[Symbol.asyncIterator]();
+  await lists.next();
+  await world.object("t.Room", "house").invoke("ban", "login:anna");
+  await expect(lists.next()).rejects.toThrow("members only");
+});
+
+it("resets the feed of a table without a checksum for one write only", async () => {
+  const { world, room } = open();
+  const system = '{"tables":{"rows":{"rows":"1","next":"1"}}}';
+  await world.write(room.ref, { set: { $oaas: system, "rows/000000000000": '{"text":"old"}' } });
+  const pages = world.feed("t.Room", "a", "history");
+  await pages.next();
+  await room.invoke("ban", "a");
+  expect((await pages.next()).value).toMatchObject({ reset: true });
+  await room.invoke("ban", "b");
+  await room.invoke("post", "new");
+  expect((await pages.next()).value).toMatchObject({
+    reset: false,
+    rows: [{ value: { text: "new" } }],
+  });
+});
 
 it("ends a feed at an erasure", async () => {
   const { world, room } = open();

@@ -1,5 +1,5 @@
 // The feeds and the presence of a TestWorld. The granting method runs again after each change of
-// its object, without the five seconds that a gateway may take.
+// any object, without the five seconds that a gateway may take.
 import {
   GRANT_HEADER,
   missingGrantOf,

@@ -10,6 +10,8 @@ import { decodePayload } from "../state/payloads.ts";
 export interface WatchedCall {
   /** The address of its object, with the id as it is stored; undefined for a stateless method. */
   readonly object: string | undefined;
+  /** If true, a change of any object runs the method again. */
+  readonly followsAll?: boolean;
   /** Runs the method with the option of a watch. */
   run(): Promise<Answer>;
 }
@@ -27,12 +29,15 @@ export class MemoryWatches {
   }
 
   /** Yields the current answer, and another after each change. Throws what a run throws. */
-  async *follow({ object, run }: WatchedCall, signal?: AbortSignal): AsyncGenerator<Answer, void> {
+  async *follow(
+    { object, followsAll = false, run }: WatchedCall,
+    signal?: AbortSignal,
+  ): AsyncGenerator<Answer, void> {
     /** The classes that have changed since the last run began, and whether the rest has. */
     const changed = { classes: new Set<string>(), isOwn: false };
     let wake: (() => void) | undefined;
     const listener = (change: Change): void => {
-      if (change === undefined || change.object === object) changed.isOwn = true;
+      if (followsAll || change === undefined || change.object === object) changed.isOwn = true;
       else changed.classes.add(change.cls);
       wake?.();
     };

@@ -236,7 +236,7 @@ export class TestWorld implements HostWorld {
   }
 
   #granting(ref: ObjectRef, method: string, argument: unknown): GrantingCall {
-    const watched = this.#watched(ref, method, argument, GRANT_RUN);
+    const watched = { ...this.#watched(ref, method, argument, GRANT_RUN), followsAll: true };
     const answers: GrantingCall["answers"] = (signal) => this.#watches.follow(watched, signal);
     return { object: this.#keyOf(ref), method, answers };
   }
