@@ -42,6 +42,8 @@ interface Given {
   wasCallerRead: boolean;
   /** Delays the handler's outgoing requests. Set by `holdRequests`, and never reset. */
   hold: (() => Promise<void>) | undefined;
+  /** Set by the first `attemptSecret`, because each chunk of a stream needs it. */
+  secret?: string;
 }
 
 /** The deadline and the headers of an incoming call. */
@@ -101,7 +103,10 @@ export function requestHold(): Promise<void> | undefined {
 
 /** The secret of the running attempt of a workflow; empty in any other call. */
 export function attemptSecret(): string {
-  return parseAttemptTerms(current.getStore()?.call.header(TERMS_HEADER))?.workflow?.secret ?? "";
+  const given = current.getStore();
+  if (given === undefined) return "";
+  given.secret ??= parseAttemptTerms(given.call.header(TERMS_HEADER))?.workflow?.secret ?? "";
+  return given.secret;
 }
 
 /** The namespace in the keys of the running call: that of its class, or of a restored original. */

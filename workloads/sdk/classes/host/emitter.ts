@@ -63,8 +63,7 @@ export class Emitter {
     // Only a call with a key can have listeners.
     const { id } = this.#what.call;
     if (id === undefined) return;
-    const bytes =
-      ITEM_BYTES + item.step.length + item.scope.length + item.value.length + item.types.length;
+    const bytes = itemBytes(item);
     if (this.#bytes + bytes > STREAM_BYTES_MAX.call) this.#drop();
     this.#items.push(item);
     this.#bytes += bytes;
@@ -93,4 +92,9 @@ export class Emitter {
       this.#posting = undefined;
     }
   }
+}
+
+/** The approximate size of an item, in memory and in a request. */
+export function itemBytes({ step, scope, value, types }: EmittedItem): number {
+  return ITEM_BYTES + step.length + scope.length + value.length + types.length;
 }

@@ -62,6 +62,7 @@ import { RequestBatches } from "./request-batches.ts";
 import { errorOfAnswer, messageOf } from "./error-codec.ts";
 import { isHeldBack, noteDelay } from "./nested/crashes.ts";
 import { isOfErasure, outcomeOf, sealFor } from "./nested/outcomes.ts";
+import { itemBytes } from "./emitter.ts";
 import { GridFiles } from "./grid-files.ts";
 import type { ObjectRef } from "../api/object-ref.ts";
 import { decodePayload, encodeArgument } from "../state/payloads.ts";
@@ -218,7 +219,7 @@ export class GridWorld implements HostWorld {
     const request = create(EmitRequestSchema, fields);
     const options = { headers: handedOn(), timeoutMs: EMIT_MS };
     const send = (one: EmitRequest): Promise<EmitResponse> => this.#steps.emit(one, options);
-    const bytes = items.reduce((sum, one) => sum + Object.values(one).join("").length, 0);
+    const bytes = items.reduce((sum, one) => sum + itemBytes(one), 0);
     // A call that is not a workflow is identified by a header, which a batch has only once.
     if (request.secret !== "" && (await this.#emits.post({ request, bytes, send }))) return;
     await withRetries(() => send(request).catch(throwAsObjectError), EMIT_MS);
