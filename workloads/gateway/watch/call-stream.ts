@@ -10,16 +10,13 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage, type CancelTimer } from "#api/base/index.ts";
+import type { ReadStreamResponse } from "#api/gen/oaas-steps_pb.ts";
 import { ReadStreamRequestSchema, ReadStreamResponseSchema } from "#api/gen/oaas-steps_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { STREAM_POLL_MS } from "#api/workload/oaas/calls/streams.ts";
-import {
-  LOST_STREAM,
-  type StreamEvent,
-  type StreamPage,
-} from "#workloads/core/grid/streams/index.ts";
+import { LOST_STREAM, type StreamEvent } from "#workloads/core/grid/streams/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { restFault, restFromCall, resultHeaders } from "#workloads/core/net/rest/index.ts";
 import { scopedKey } from "#workloads/platform/hash/index.ts";
@@ -47,7 +44,7 @@ const POLL_AGAIN_MS = 250;
 const LAST_POLL_MS = 2_000;
 const CURSOR = /^[\w.]{0,64}$/;
 
-type Page = Pick<StreamPage, "events" | "hasEnded">;
+type Page = Pick<ReadStreamResponse, "events" | "hasEnded">;
 
 /** A request for the stream of a call. */
 export interface StreamRequest {

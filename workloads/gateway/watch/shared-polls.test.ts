@@ -2,11 +2,10 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals";
 
-import { ReadStreamsRequestSchema } from "#api/gen/oaas-steps_pb.ts";
+import { ReadStreamsRequestSchema, ReadStreamsResponseSchema } from "#api/gen/oaas-steps_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { STREAM_POLL_MS } from "#api/workload/oaas/calls/streams.ts";
-import { decodePages } from "#workloads/core/grid/streams/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import { refuse, toFailure } from "#workloads/odgm/base/errors.ts";
 import { nodeTimers } from "#workloads/odgm/base/timers.ts";
@@ -132,6 +131,11 @@ function eventsOf({ text }: TestClient): readonly unknown[] {
   );
 }
 
+/** The reads that have a page in an answer. */
+function idsOf(answer: Uint8Array): readonly number[] {
+  return fromBinary(ReadStreamsResponseSchema, answer).pages.map(({ id }) => Number(id));
+}
+
 function pass(ms = MOMENT_MS): void {
   jest.advanceTimersByTime(ms);
 }
@@ -228,7 +232,7 @@ describe("a slow client", () => {
       pass();
     }
     expect([slow, fast].map(eventsOf)).toEqual([[1], [1, 2, 3, 4, 5]]);
-    const pages = link.sent.map(({ response }) => response && decodePages(response)?.length);
+    const pages = link.sent.map(({ response }) => response && idsOf(response).length);
     expect(pages).toEqual([2, 2, 1, 1, 1, undefined]);
     slow.resume();
     pass();
@@ -245,8 +249,19 @@ describe("an answer", () => {
     expect(clients.map((client) => eventsOf(client).length)).toEqual(clients.map(() => 12));
     const answers = link.sent.flatMap(({ response }) => response ?? []);
     expect(Math.max(...answers.map(({ length }) => length))).toBeLessThan(1.5 * ANSWER_BYTES);
-    const ids = answers.flatMap((answer) => decodePages(answer) ?? []).map(({ id }) => id);
+    const ids = answers.flatMap(idsOf);
     expect(ids.slice(0, 9)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 1]);
+  });
+
+  it("that is malformed makes its streams poll alone", () => {
+    const client = link.open("a");
+    link.delayOf = ({ call, response }) => {
+      if (call.method === Method.READ_STREAMS) response?.fill(0xff);
+      return 1;
+    };
+    link.emit("a", 1);
+    pass();
+    expect(eventsOf(client)).toEqual([1]);
   });
 
   it("that overtakes another is not used", () => {

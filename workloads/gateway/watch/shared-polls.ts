@@ -7,11 +7,13 @@
 // data pod.
 import { randomUUID } from "node:crypto";
 
+import { fromBinary } from "@bufbuild/protobuf";
+
 import type { CancelTimer } from "#api/base/index.ts";
-import { ReadStreamsRequestSchema, type ReadStreamRequest } from "#api/gen/oaas-steps_pb.ts";
+import type { ReadStreamRequest, StreamPage } from "#api/gen/oaas-steps_pb.ts";
+import { ReadStreamsRequestSchema, ReadStreamsResponseSchema } from "#api/gen/oaas-steps_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { STREAM_POLL_MS } from "#api/workload/oaas/calls/streams.ts";
-import { decodePages, type StreamPage } from "#workloads/core/grid/streams/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
 
 import type { CallSubject } from "../routing/resolve.ts";
@@ -76,11 +78,11 @@ class Reader {
   readonly #subject: PolledSubject;
   readonly #onEnded: (hasFailed: boolean) => void;
   readonly #name = randomUUID();
-  readonly #sinks = new Map<number, PageSink>();
-  #lastId = 0;
+  readonly #sinks = new Map<bigint, PageSink>();
+  #lastId = 0n;
   /** The changes that no poll has carried yet. */
-  readonly #added = new Map<number, ReadStreamRequest>();
-  #dropped: number[] = [];
+  readonly #added = new Map<bigint, ReadStreamRequest>();
+  #dropped: bigint[] = [];
   /** The number of the latest poll. */
   #number = 0;
   /** The functions that cancel the unanswered polls, by their numbers. There are at most two. */
@@ -95,14 +97,14 @@ class Reader {
   }
 
   add(read: ReadStreamRequest, sink: PageSink): CancelTimer {
-    const id = (this.#lastId += 1);
+    const id = (this.#lastId += 1n);
     this.#sinks.set(id, sink);
     this.#added.set(id, read);
     this.#schedule();
     return () => this.#remove(id);
   }
 
-  #remove(id: number): void {
+  #remove(id: bigint): void {
     if (!this.#sinks.delete(id)) return;
     if (!this.#added.delete(id)) this.#dropped.push(id);
     if (this.#sinks.size === 0) this.#end(false);
@@ -128,8 +130,8 @@ class Reader {
       partitionId: this.#subject.partition,
       reader: this.#name,
       number: BigInt(number),
-      added: added.map(([id, read]) => ({ id: BigInt(id), read })),
-      dropped: this.#dropped.map(BigInt),
+      added: added.map(([id, read]) => ({ id, read })),
+      dropped: this.#dropped,
     });
     this.#dropped = [];
     const call = { ...this.#subject, request, timeoutMs: 2 * STREAM_POLL_MS, isImpatient: true };
@@ -139,7 +141,7 @@ class Reader {
   }
 
   #onAnswer(number: number, bytes: Uint8Array): void {
-    const pages = decodePages(bytes);
+    const pages = pagesOf(bytes);
     // The pages of an overtaken answer would be missing before these.
     if (pages === undefined || this.#polls.has(number - 1)) {
       this.#end(true);
@@ -163,5 +165,14 @@ class Reader {
     for (const cancel of this.#polls.values()) cancel();
     this.#onEnded(hasFailed);
     for (const sink of sinks) sink.pollAlone();
+  }
+}
+
+/** Undefined if the answer is malformed. A poll of a single stream reports that fault. */
+function pagesOf(answer: Uint8Array): readonly StreamPage[] | undefined {
+  try {
+    return fromBinary(ReadStreamsResponseSchema, answer).pages;
+  } catch {
+    return undefined;
   }
 }

@@ -144,7 +144,7 @@ export class CallStreams {
           if (page === undefined && clock.monotonicMs() < endMs) return;
           const { events = [], hasEnded = false } = page ?? {};
           read.close();
-          respond.ok([encoded(ReadStreamResponseSchema, { events: [...events], hasEnded })]);
+          respond.ok([encoded(ReadStreamResponseSchema, { events, hasEnded })]);
         } catch (cause: unknown) {
           fail(toFailure(cause));
         }

@@ -1,8 +1,8 @@
 import { create } from "@bufbuild/protobuf";
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
-import { ReadStreamsRequestSchema } from "#api/gen/oaas-steps_pb.ts";
-import { encodePages } from "#workloads/core/grid/streams/index.ts";
+import { ReadStreamsRequestSchema, ReadStreamsResponseSchema } from "#api/gen/oaas-steps_pb.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 
 import { refuse } from "../base/errors.ts";
 import { nodeTimers } from "../base/timers.ts";
@@ -51,8 +51,8 @@ it("a read that cannot be opened is refused at once", () => {
   const { ok } = poll("r", 1n, () => {
     throw refuse("OVERLOADED", "no room");
   });
-  const page = { id: 1, events: [], hasEnded: false, isRefused: true };
-  expect(ok.mock.calls).toEqual([[[encodePages([page])]]]);
+  const pages = [{ id: 1n, isRefused: true }];
+  expect(ok.mock.calls).toEqual([[[encoded(ReadStreamsResponseSchema, { pages })]]]);
 });
 
 it("readers beyond the limit are refused, and the others go on", () => {

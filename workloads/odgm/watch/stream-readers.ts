@@ -5,7 +5,9 @@
 // gateway gives up the reader, and continues from the cursors that its clients have.
 import type { CancelTimer } from "#api/base/index.ts";
 import type { ReadStreamRequest, ReadStreamsRequest } from "#api/gen/oaas-steps_pb.ts";
-import { encodePages, pageBytes, type StreamPage } from "#workloads/core/grid/streams/index.ts";
+import { ReadStreamsResponseSchema } from "#api/gen/oaas-steps_pb.ts";
+import { pageBytes, type StreamEvent } from "#workloads/core/grid/streams/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel } from "../base/call.ts";
@@ -20,7 +22,16 @@ export const READER_IDLE_MS = 10_000;
 export const READERS_MAX = 20_000;
 
 /** The news of one read. */
-export type ReadPage = Pick<StreamPage, "events" | "hasEnded">;
+export interface ReadPage {
+  readonly events: StreamEvent[];
+  readonly hasEnded: boolean;
+}
+
+/** The fields of an oaas.StreamPage. */
+interface StreamPage extends ReadPage {
+  readonly id: bigint;
+  readonly isRefused: boolean;
+}
 
 /** One client's position in the stream of a call. */
 export interface StreamRead {
@@ -82,9 +93,9 @@ class Reader {
   number = 0n;
   readonly #timers: Timers;
   readonly #onEnded: () => void;
-  readonly #reads = new Map<number, StreamRead>();
+  readonly #reads = new Map<bigint, StreamRead>();
   /** The ids of the reads that may have news or were refused, the longest waiting first. */
-  readonly #woken = new Set<number>();
+  readonly #woken = new Set<bigint>();
   /** The poll that waits. Set by `hold`, and reset by its answer or the end of the reader. */
   #held: Responder | undefined;
   /** Cancels the timeout of the held poll, or else that of the idle reader. */
@@ -102,8 +113,8 @@ class Reader {
     this.number = request.number;
     this.#held = respond;
     this.#setTimeout(waitMs, () => this.#answer([]));
-    for (const id of request.dropped) this.#drop(Number(id));
-    for (const { id, read } of request.added) this.#add(Number(id), read, open);
+    for (const id of request.dropped) this.#drop(id);
+    for (const { id, read } of request.added) this.#add(id, read, open);
     this.#check();
     return () => {
       if (this.#held === respond) this.end(undefined);
@@ -120,7 +131,7 @@ class Reader {
     if (failure !== undefined) held?.fail(failure);
   }
 
-  #add(id: number, request: ReadStreamRequest | undefined, open: OpenRead): void {
+  #add(id: bigint, request: ReadStreamRequest | undefined, open: OpenRead): void {
     this.#drop(id);
     this.#woken.add(id);
     const listener: ReadListener = { wake: () => this.#wake(id), fail: (why) => this.end(why) };
@@ -128,14 +139,14 @@ class Reader {
     if (read !== undefined) this.#reads.set(id, read);
   }
 
-  #drop(id: number): void {
+  #drop(id: bigint): void {
     this.#reads.get(id)?.close();
     this.#reads.delete(id);
     this.#woken.delete(id);
   }
 
   /** The chunks of many calls arrive together, so the answer waits for the end of the turn. */
-  #wake(id: number): void {
+  #wake(id: bigint): void {
     this.#woken.add(id);
     if (this.#isCheckDue || this.#held === undefined) return;
     this.#isCheckDue = true;
@@ -164,7 +175,7 @@ class Reader {
     if (pages.length > 0) this.#answer(pages);
   }
 
-  #pageOf(id: number): StreamPage | undefined {
+  #pageOf(id: bigint): StreamPage | undefined {
     const read = this.#reads.get(id);
     const news = read && unlessRefused(() => read.next() ?? "none");
     if (news === "none") return undefined;
@@ -172,12 +183,12 @@ class Reader {
     return { id, events, hasEnded, isRefused: news === undefined };
   }
 
-  #answer(pages: readonly StreamPage[]): void {
+  #answer(pages: StreamPage[]): void {
     const held = this.#held;
     if (held === undefined) return;
     this.#held = undefined;
     this.#setTimeout(READER_IDLE_MS, () => this.end(undefined));
-    held.ok([encodePages(pages)]);
+    held.ok([encoded(ReadStreamsResponseSchema, { pages })]);
   }
 
   #setTimeout(ms: number, run: () => void): void {

@@ -65,7 +65,7 @@ export class ChunkBuffer {
   }
 
   /** One page of the events after a cursor. An empty cursor reads from the start. */
-  read(cursor: string): readonly StreamEvent[] {
+  read(cursor: string): StreamEvent[] {
     const [name = "", number = "0"] = cursor.split(".");
     const dropped = this.#last - this.#events.size;
     const after = Number(number);
