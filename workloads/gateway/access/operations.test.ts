@@ -82,7 +82,8 @@ function serve(method: string, path: string, isRefusing: boolean): readonly stri
     headers: { "content-type": "application/x-protobuf" },
     readBody: (_bytesMax, done) => {
       if (isRefusing) caller.seen.push("body");
-      done({ kind: "body", bytes: Buffer.from(path.includes("/files/") ? '{"size":1}' : "") });
+      const member = path.includes("/presence/") ? `{"session":"${"s".repeat(16)}"}` : "";
+      done({ kind: "body", bytes: Buffer.from(path.includes("/files/") ? '{"size":1}' : member) });
     },
     respond: () => undefined,
     openStream: () => undefined,

@@ -138,7 +138,7 @@ export class CallState {
     const backlog = this.#backlogOf(name, recorded);
     const known = recorded ?? backlog?.firstRecord;
     // Rows that were written without a checksum start one at a value that tells them from others.
-    const first = (): number => rowHashOf({ key: name, json: String(stored?.version), note: "" });
+    const first = (): number => rowHashOf({ key: name, json: `v${stored?.version}`, note: "" });
     const record = known && { ...known, sum: known.sum ?? first() };
     const rows = new Rows(name, {
       record: record ?? NO_ROWS,
