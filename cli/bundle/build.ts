@@ -15,7 +15,13 @@ import { withSourceName } from "#workloads/runner/source-name.ts";
 
 import type { ClassFile } from "../project.ts";
 import { adviceOn } from "./advice.ts";
-import { assetsOf, BuildError, unlistedFileWarnings, wasmFilesOf } from "./files.ts";
+import {
+  assetsOf,
+  BuildError,
+  leftOutWarning,
+  unlistedFileWarnings,
+  wasmFilesOf,
+} from "./files.ts";
 import type { CarriedFiles } from "./files.ts";
 import { importsPlugin, SDK_MODULE, type Imports } from "./imports.ts";
 import type { Inputs } from "./inputs.ts";
@@ -80,6 +86,14 @@ interface Linked {
   readonly imports: Imports;
 }
 
+/** The files for a bundle, and the warnings about those that are left out. */
+interface Cargo {
+  readonly assets: CarriedFiles;
+  /** Those that the code names, and that are no assets. */
+  readonly wasm: CarriedFiles;
+  readonly leftOut: readonly string[];
+}
+
 /**
  * Builds a class of the project in `folder`. The same files give the same module on every machine.
  * `inputs` gets the other files that the result depends on, also when it is a refusal.
@@ -122,13 +136,29 @@ async function link(given: Omit<Imports, "external" | "loaded" | "texts">): Prom
   }
 }
 
+/** WASM that is merely named may never be read, so it is no reason for an image. */
 async function assemble(linked: Linked, file: string): Promise<ClassBuild> {
+  const cargo = await cargoOf(linked);
+  const whole = await assembleWith(cargo, linked, file);
+  if (whole.imageReason === undefined || whole.packages.size > 0) return whole;
+  const wasm = new Map(cargo.wasm);
+  const leftOut = [...cargo.leftOut];
+  for (const [name] of [...wasm].toSorted(([, one], [, other]) => other.length - one.length)) {
+    wasm.delete(name);
+    leftOut.push(leftOutWarning(name, "the bundle would need an image"));
+    const smaller = await assembleWith({ ...cargo, wasm, leftOut }, linked, file);
+    if (smaller.imageReason === undefined) return smaller;
+  }
+  return whole;
+}
+
+async function assembleWith(cargo: Cargo, linked: Linked, file: string): Promise<ClassBuild> {
   const { code, sourceMap, metafile } = linked;
   const { root, source, inputs, external: packages, loaded, texts } = linked.imports;
-  const { files, hasAssets } = await carriedFilesOf(linked);
+  const files = new Map([...cargo.wasm, ...cargo.assets]);
   const isCarried = (path: string): boolean =>
     loaded.has(path) || files.has(relative(root, path).replaceAll(sep, "/"));
-  const warnings = await unlistedFileWarnings(root, texts, isCarried);
+  const warnings = [...cargo.leftOut, ...(await unlistedFileWarnings(root, texts, isCarried))];
   const isShort = withSourceName(source, file).length <= SOURCE_CHARACTERS_MAX;
   if (isSelfContained(metafile) && isShort && files.size === 0) {
     const compiled = await compileClass(source, file);
@@ -136,7 +166,7 @@ async function assemble(linked: Linked, file: string): Promise<ClassBuild> {
     return { kind: "source", module: compiled.code, packages, warnings };
   }
   const names = await portableNames(root, Object.keys(metafile.inputs), inputs);
-  const start = hasAssets ? assetsPrelude(files) : "";
+  const start = cargo.assets.size > 0 ? assetsPrelude(files) : "";
   const module = withAttachments(start + portableModule(code, sourceMap, names), {
     files: sortedRecord(files, (bytes) => bytes.toString("latin1")),
     packages: sortedRecord(packages, ({ manifest }) => manifest.version ?? ""),
@@ -150,20 +180,21 @@ async function assemble(linked: Linked, file: string): Promise<ClassBuild> {
   return { kind: "bundle", module, packages, imageReason, warnings };
 }
 
-async function carriedFilesOf({
-  code,
-  imports: { root, inputs, loaded },
-}: Linked): Promise<{ readonly files: CarriedFiles; readonly hasAssets: boolean }> {
-  const listed = await assetsOf(root, inputs);
+async function cargoOf({ code, imports: { root, inputs, loaded } }: Linked): Promise<Cargo> {
+  const assets = await assetsOf(root, inputs);
   // Such code cannot read a file, and must stay isolated.
-  if (isIsolated(code)) return { files: new Map(), hasAssets: false };
+  if (isIsolated(code)) return { assets: new Map(), wasm: new Map(), leftOut: [] };
   const isRead = (path: string): boolean => !loaded.has(path) && code.includes(basename(path));
-  const wasm = await wasmFilesOf(root, [...loaded].sort(), isRead, inputs);
-  for (const [name, bytes] of wasm) {
-    if (listed.get(name)?.equals(bytes) !== false) continue;
+  const { files, clashes } = await wasmFilesOf(root, [...loaded].sort(), isRead, inputs);
+  for (const [name, bytes] of files) {
+    if (assets.get(name)?.equals(bytes) !== false) continue;
     throw new BuildError(`package.json: oaas.assets: a module has another ${name}: rename yours`);
   }
-  return { files: new Map([...wasm, ...listed]), hasAssets: listed.size > 0 };
+  return {
+    assets,
+    wasm: new Map([...files].filter(([name]) => !assets.has(name))),
+    leftOut: [...clashes].flatMap(([name, warning]) => (assets.has(name) ? [] : warning)),
+  };
 }
 
 /**

@@ -8,11 +8,10 @@ import { isFilePath } from "#workloads/runner/module-folder.ts";
 import { isInstalled, type Inputs } from "./inputs.ts";
 import { readPackage } from "./packages.ts";
 
-/** The advice for a file that a class reads, but that its bundle lacks. */
-export const ASSETS_ADVICE = 'list it under "oaas.assets" in package.json, unless it is secret';
 /** Matches the files that are loaded as modules. */
 export const MODULE_ENDING = /\.[cm]?[jt]sx?$/;
 
+const LISTING = 'under "oaas.assets" in package.json';
 /** A pod holds its whole bundle in memory while it unpacks it. */
 const ASSET_BYTES_MAX = 64 * 1024 * 1024;
 const FIELD = "package.json: oaas.assets";
@@ -27,16 +26,30 @@ export class BuildError extends Error {
   override readonly name = "BuildError";
 }
 
+/** The advice for a file of the project that a class reads, but that its bundle lacks. */
+export function assetAdvice(path: string): string {
+  return isInstalled(path)
+    ? `copy it out of node_modules, read the copy, and list that ${LISTING}`
+    : `list it ${LISTING}, unless it is secret`;
+}
+
+/** The warning for a .wasm file that is named, but not carried. The class may never read it. */
+export function leftOutWarning(name: string, reason: string): string {
+  const fix = `put it at ${name} in the project, and list it ${LISTING}`;
+  return `${name} is left out of the bundle, because ${reason}; if the class reads it, ${fix}`;
+}
+
 /**
  * The .wasm files that lie beside one of the `modules` and that this module names. A bundle has one
- * folder, so each lies beside it under its own name. Throws BuildError if two have the same name.
+ * folder, so different files of one name are left out: `clashes` has their warning by that name.
  */
 export async function wasmFilesOf(
   root: string,
   modules: readonly string[],
   isRead: (path: string) => boolean,
   inputs: Inputs,
-): Promise<CarriedFiles> {
+): Promise<{ readonly files: CarriedFiles; readonly clashes: ReadonlyMap<string, string> }> {
+  const clashes = new Map<string, string>();
   const found = new Map<string, { readonly path: string; readonly bytes: Buffer }>();
   for (const folder of new Set(modules.map((path) => dirname(path)))) {
     const names = (await inputs.list(folder, ".wasm")) ?? [];
@@ -46,13 +59,13 @@ export async function wasmFilesOf(
       const other = found.get(basename(path));
       if (other?.bytes.equals(bytes) === false) {
         const both = `${relative(root, other.path)} and ${relative(root, path)}`;
-        const fix = "rename one, or import only one of their modules";
-        throw new BuildError(`${both} would have the same name beside the bundle: ${fix}`);
+        clashes.set(basename(path), leftOutWarning(basename(path), `${both} differ`));
       }
       found.set(basename(path), { path, bytes });
     }
   }
-  return new Map([...found].map(([name, { bytes }]) => [name, bytes]));
+  for (const name of clashes.keys()) found.delete(name);
+  return { files: new Map([...found].map(([name, { bytes }]) => [name, bytes])), clashes };
 }
 
 /** The files of `oaas.assets`. A folder stands for all below it but dotfiles. Throws BuildError. */
@@ -102,7 +115,7 @@ export async function unlistedFileWarnings(
       const found = await stat(path).catch(() => undefined);
       if (found?.isFile() !== true) continue;
       const fault = `names ${relative(root, path)}, which a pod does not have`;
-      warnings.add(`${relative(root, module)} ${fault}: ${ASSETS_ADVICE}`);
+      warnings.add(`${relative(root, module)} ${fault}: ${assetAdvice(relative(root, path))}`);
     }
   }
   return [...warnings].sort();
@@ -112,5 +125,6 @@ function parseAssetPath(entry: unknown, field: string): string {
   const path = typeof entry === "string" ? posix.normalize(entry).replace(/\/$/, "") : "";
   if (isFilePath(path)) return path;
   const wanted = 'a path with "/" below the project, other than node_modules and class.mjs';
-  throw new BuildError(`${field}: ${JSON.stringify(entry)} must be ${wanted}`);
+  const fix = isInstalled(path) ? `: ${assetAdvice(path)}` : "";
+  throw new BuildError(`${field}: ${JSON.stringify(entry)} must be ${wanted}${fix}`);
 }

@@ -3,6 +3,7 @@
 // from the operator.
 import { exec } from "node:child_process";
 import { chmod, mkdir, rm, writeFile } from "node:fs/promises";
+import { homedir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
@@ -24,6 +25,8 @@ const LOCK_FILE = "package-lock.json";
 /** Keeps the versions of an existing lock file, and drops the packages that are not needed. */
 const LOCK_COMMAND = "npm install --package-lock-only --ignore-scripts --no-audit --no-fund";
 const LOCK_MS = 300_000;
+const SETTINGS_FILES = [".npmrc", ".yarnrc", ".yarnrc.yml"];
+const NAMES_REGISTRY = /^[^#;\n]*registry(Server)?["\s:=]/im;
 
 /** The first stage has compilers, for packages without a ready binary. */
 const DOCKERFILE = `FROM node:${RUNNER_NODE_MAJOR} AS packages
@@ -48,6 +51,8 @@ export async function writeImageContext(
     throw new Problem("no class of this folder needs an image", `run "${command("deploy")}"`);
   }
   const manifest = { name: packageName, private: true, dependencies: dependenciesOf(classes) };
+  const lock = await lockOf(folder);
+  await assertOrigins(folder, classes, lock);
   const context = join(folder, CONTEXT);
   await rm(context, { recursive: true, force: true });
   await mkdir(join(context, IMAGE_BUNDLES), { recursive: true });
@@ -59,7 +64,7 @@ export async function writeImageContext(
     await chmod(path, 0o644);
   }
   await writeFile(join(context, "package.json"), `${JSON.stringify(manifest, undefined, 2)}\n`);
-  await lockPackages(folder, context);
+  await lockPackages(lock, context);
   await writeFile(join(context, "Dockerfile"), DOCKERFILE);
   return [
     ...classes.map(({ name, imageReason }) => `${name} needs an image: ${imageReason}`),
@@ -84,11 +89,49 @@ function dependenciesOf(classes: readonly BuiltClass[]): Readonly<Record<string,
   return Object.fromEntries(versions);
 }
 
-/** Starts from the lock file of the project or its workspace, if npm has written one. */
-async function lockPackages(project: string, context: string): Promise<void> {
+/** The lock file of the project or its workspace, if npm has written one. */
+async function lockOf(project: string): Promise<string | undefined> {
   const inputs = new Inputs();
-  const locks = parentsOf(project).map((parent) => inputs.bytes(join(parent, LOCK_FILE)));
-  const lock = (await Promise.all(locks)).find((bytes) => bytes !== undefined);
+  const locks = parentsOf(project).map((parent) => inputs.read(join(parent, LOCK_FILE)));
+  return (await Promise.all(locks)).find((text) => text !== undefined);
+}
+
+/**
+ * In the context, npm does not see the registries of the project. For a package that the lock file
+ * lacks, it would take a stranger's package of that name from the default registry.
+ */
+async function assertOrigins(
+  project: string,
+  classes: readonly BuiltClass[],
+  lock: string | undefined,
+): Promise<void> {
+  const unlocked = classes
+    .flatMap(({ packages }) => [...packages])
+    .find(([name, { manifest }]) => lockedVersion(lock, name) !== manifest.version)?.[0];
+  if (unlocked === undefined) return;
+  const inputs = new Inputs();
+  const paths = parentsOf(project).flatMap((at) => SETTINGS_FILES.map((name) => join(at, name)));
+  // npm does read the settings of the user.
+  for (const path of paths.filter((one) => one !== join(homedir(), ".npmrc"))) {
+    if (!NAMES_REGISTRY.test((await inputs.read(path)) ?? "")) continue;
+    throw new Problem(
+      `${path} names a registry, and no ${LOCK_FILE} says where package "${unlocked}" comes from`,
+      `with that registry in .npmrc, run "npm install --package-lock-only ${unlocked}"`,
+    );
+  }
+}
+
+function lockedVersion(lock: string | undefined, name: string): unknown {
+  type Lock = { readonly packages?: Readonly<Record<string, { readonly version?: unknown }>> };
+  try {
+    return (JSON.parse(lock ?? "{}") as Lock).packages?.[`node_modules/${name}`]?.version;
+  } catch {
+    // npm repairs a lock file with merge conflicts, so this is no fault by itself.
+    return undefined;
+  }
+}
+
+async function lockPackages(lock: string | undefined, context: string): Promise<void> {
   if (lock !== undefined) await writeFile(join(context, LOCK_FILE), lock);
   // Windows starts npm only through a shell. The command has no text of the user.
   await promisify(exec)(`${LOCK_COMMAND} --package-lock --workspaces=false`, {

@@ -10,7 +10,7 @@ import { plainTextOf } from "../plain-text.ts";
 import { candidatesOf } from "./endings.ts";
 import { isInstalled, type Inputs } from "./inputs.ts";
 import { findOwner, findPackage, isNative, packageNameIn, worksWithout } from "./packages.ts";
-import type { Package } from "./packages.ts";
+import { bypassesRegistry, type Package } from "./packages.ts";
 import { aliasTargets, needsJsxSettings, tsconfigProblem, withJsxSettings } from "./tsconfig.ts";
 import { wasmModuleText } from "./wasm-import.ts";
 
@@ -118,6 +118,10 @@ async function resolvePackage(
   // An image would get another package of this name from the registry.
   if (!isInstalled(folder) || version === undefined) {
     return refusal(`${subject}, but is linked or has no version: install it from a registry`);
+  }
+  if (found.manifest.private === true || (await bypassesRegistry(name, resolveDir, inputs))) {
+    const fault = "is private, or comes from a path, a tarball, git or a workspace";
+    return refusal(`${subject}, but ${fault}: publish it to a registry, and install that version`);
   }
   const other = external.get(name)?.manifest.version ?? version;
   if (other !== version) {

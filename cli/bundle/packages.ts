@@ -9,14 +9,27 @@ const ADDON_TOOL =
   /^(bindings|nan|node-addon-api|node-gyp-build.*|prebuild-install|cmake-js|.*node-pre-gyp)$/;
 /** A package with the binary for one platform, such as @img/sharp-linux-x64. */
 const PLATFORM_PACKAGE = /(linux|linuxmusl|darwin|win32)-(x64|arm64)/;
+/** A path, tarball, URL, git repository or workspace in place of a version. */
+const NO_REGISTRY = /^(?!npm:|catalog:|\$)(\.|.*([:/\\]|\.(tgz|tar|tar\.gz)$))/;
+const SPECIFIER_FIELDS = [
+  "dependencies",
+  "devDependencies",
+  "optionalDependencies",
+  "overrides",
+  "resolutions",
+] as const;
 
 /** The fields of a package.json that are read here. */
 interface Manifest {
   readonly name?: string;
   readonly version?: string;
+  readonly private?: boolean;
   readonly oaas?: { readonly assets?: unknown };
   readonly gypfile?: boolean;
   readonly dependencies?: Readonly<Record<string, string>>;
+  readonly devDependencies?: Readonly<Record<string, string>>;
+  readonly overrides?: Readonly<Record<string, unknown>>;
+  readonly resolutions?: Readonly<Record<string, string>>;
   readonly optionalDependencies?: Readonly<Record<string, string>>;
   readonly peerDependenciesMeta?: Readonly<Record<string, { readonly optional?: boolean }>>;
 }
@@ -62,6 +75,18 @@ export function isNative({ folder, manifest }: Package): boolean {
     Object.keys(manifest.optionalDependencies ?? {}).some((name) => PLATFORM_PACKAGE.test(name)) ||
     existsSync(join(folder, "binding.gyp"))
   );
+}
+
+/** Whether a package.json in or above `from` takes this package from elsewhere than a registry. */
+export async function bypassesRegistry(
+  name: string,
+  from: string,
+  inputs: Inputs,
+): Promise<boolean> {
+  const owners = await Promise.all(parentsOf(from).map((parent) => readPackage(parent, inputs)));
+  return owners
+    .flatMap((owner) => SPECIFIER_FIELDS.map((field) => owner?.manifest[field]?.[name]))
+    .some((specifier) => typeof specifier === "string" && NO_REGISTRY.test(specifier));
 }
 
 /** Whether a package declares that it works without another. */

@@ -7,14 +7,14 @@
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 
+import { transformSync } from "esbuild";
 import { createPathsMatcher, findTsconfig, parseTsconfig } from "get-tsconfig";
 import type { TsConfigJson } from "get-tsconfig";
 import JSON5 from "json5";
 
 import { errorMessage } from "#api/base/index.ts";
 
-/** A pragma of the classic JSX transform, or a binding of the name that this transform calls. */
-const OWN_JSX = /@jsx\s|\b(?:import|as|const|let|var)\s+React\b/;
+const UNBOUND = "__oaasUnboundFactory";
 const JSX_FIELDS = ["jsxFactory", "jsxFragmentFactory", "jsxImportSource"] as const;
 
 /** The options of a tsconfig.json, merged with those that it extends. */
@@ -66,9 +66,19 @@ export function isAlias(tsconfig: Tsconfig | undefined, specifier: string): bool
   });
 }
 
-/** Whether this file has JSX that follows tsconfig.json. */
+/** Whether this file has JSX that follows tsconfig.json: it has no pragma and no value `React`. */
 export function needsJsxSettings(path: string, text: string): boolean {
-  return /\.[jt]sx$/.test(path) && /<\/|\/>/.test(text) && !OWN_JSX.test(text);
+  if (!/\.[jt]sx$/.test(path) || !/<\/|\/>/.test(text)) return false;
+  try {
+    const { code } = transformSync(text, { loader: path.endsWith(".tsx") ? "tsx" : "jsx" });
+    // The types are gone now, and `define` replaces only names that have no binding.
+    const define = { "React.createElement": UNBOUND };
+    return transformSync(code, { define }).code.includes(UNBOUND);
+  } catch (cause: unknown) {
+    // The caller compiles the same text, and reports a syntax error with its file.
+    if ((cause as { readonly errors?: unknown }).errors === undefined) throw cause;
+    return false;
+  }
 }
 
 /**

@@ -3,9 +3,10 @@
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { resolve, sep } from "node:path";
-import { fileURLToPath } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { getCallSites } from "node:util";
 
-import { ASSETS_ADVICE, MODULE_ENDING } from "../../bundle/files.ts";
+import { assetAdvice, MODULE_ENDING } from "../../bundle/files.ts";
 import { isInstalled } from "../../bundle/inputs.ts";
 
 const READERS = ["readFile", "readdir", "open", "opendir"].flatMap((name) => [name, `${name}Sync`]);
@@ -23,7 +24,9 @@ export function watchReads(folders: Folders, warn: (text: string) => void): void
   const told = new Set<string>();
   const apply = (read: () => unknown, self: unknown, args: readonly unknown[]): unknown => {
     const path = pathOf(args[0]);
-    const warning = path === undefined ? undefined : warningOf(path, folders);
+    // Node, the runner and native packages read installed files that they have in a pod as well.
+    const counts = path !== undefined && (!isInstalled(path) || isReaderIn(folders.bundle));
+    const warning = counts ? warningOf(path, folders) : undefined;
     if (warning !== undefined && !told.has(warning) && told.size < WARNINGS_MAX) {
       told.add(warning);
       warn(warning);
@@ -38,6 +41,12 @@ export function watchReads(folders: Folders, warn: (text: string) => void): void
   syncBuiltinESMExports();
 }
 
+/** Whether the code that has called the wrapper, which calls this, lies in the folder. */
+function isReaderIn(folder: string): boolean {
+  const [, , reader] = getCallSites(3, { sourceMap: false });
+  return reader?.scriptName.startsWith(`${pathToFileURL(folder).href}/`) === true;
+}
+
 function pathOf(argument: unknown): string | undefined {
   if (typeof argument === "string") return resolve(argument);
   const isLocal = argument instanceof URL && argument.href.startsWith("file:///");
@@ -48,11 +57,11 @@ function warningOf(path: string, { project, bundle }: Folders): string | undefin
   const folder = [bundle, project].find((one) => path.startsWith(one + sep));
   if (folder === undefined || MODULE_ENDING.test(path)) return undefined;
   const name = path.slice(folder.length + 1);
-  if (isInstalled(name) || (folder === bundle && fs.existsSync(path))) return undefined;
+  if (folder === bundle && fs.existsSync(path)) return undefined;
   if (fs.existsSync(resolve(project, name))) {
-    return `the class reads ${name}, which a pod does not have: ${ASSETS_ADVICE}`;
+    return `the class reads ${name}, which a pod does not have: ${assetAdvice(name)}`;
   }
-  if (folder === project) return undefined;
+  if (folder === project || isInstalled(name)) return undefined;
   const fix =
     'copy it to that path in the project, and list it under "oaas.assets" in package.json';
   return `the class reads ${name} beside its bundle, which does not carry that file: ${fix}`;

@@ -167,14 +167,24 @@ describe("JSX", () => {
     ["factory", { jsx: "react", jsxFactory: "h" }, 'const h = () => "factory";'],
     ["pragma", { jsx: "react-jsx" }, '/** @jsx h */ const h = () => "pragma";'],
     ["own", { jsx: "react-jsx" }, 'const React = { createElement: () => "own" };'],
-  ])("follows the %s", async (want, options, head) => {
+    ["import", { jsx: "react-jsx" }, 'import { React } from "./h.ts";'],
+    ["source", { jsxImportSource: "ui" }, "export const style = {} as React.CSSProperties;"],
+    ["source", { jsxImportSource: "ui" }, 'import type * as React from "react";'],
+  ])("follows the %s (%#)", async (want, options, head) => {
     const files = {
       ...tsconfig(options),
       ...npmPackage("ui", ""),
       "node_modules/ui/jsx-runtime.js": 'exports.jsx = () => "source";',
+      "h.ts": 'export const React = { createElement: () => "import" };',
       "hello.tsx": `${head}\n${HELLO}`,
     };
     expect(await result(IMPORT, "hello()", files)).toBe(want);
+  });
+
+  it("names the file of a syntax error", async () => {
+    expect(await built(IMPORT, "hello()", { "hello.tsx": `${HELLO} <a></b>` })).toMatchObject({
+      problem: expect.stringContaining("hello.tsx:1"),
+    });
   });
 
   it("refuses a setting that is no name", async () => {
@@ -212,10 +222,26 @@ describe("WASM", () => {
     expect(await built('import "add";', "1")).toMatchObject({
       kind: "bundle",
       imageReason: undefined,
+      warnings: [],
     });
   });
 
-  it("of two packages must differ in its name or be equal", async () => {
+  it("that is too large for ConfigMaps is left out, unless it is listed", async () => {
+    const wasm = randomBytes(3_300_000);
+    await writeFiles(project, npmPackage("add", LOADS));
+    await writeFile(join(project, "node_modules/add/add_bg.wasm"), wasm);
+    expect(await built('import "add";', "1")).toMatchObject({
+      imageReason: undefined,
+      warnings: [expect.stringMatching(/^add_bg\.wasm is left out.*"oaas\.assets"/)],
+    });
+    await writeFile(join(project, "add_bg.wasm"), wasm);
+    expect(await built('import "add";', "1", assets(["add_bg.wasm"]))).toMatchObject({
+      imageReason: expect.stringContaining("Largest: add_bg.wasm"),
+      warnings: [],
+    });
+  });
+
+  it("of two packages is left out if only the name is the same", async () => {
     const imports = 'import "a"; import "b";';
     const files = (content: string): Files => ({
       ...npmPackage("a", LOADS),
@@ -223,9 +249,10 @@ describe("WASM", () => {
       "node_modules/a/add_bg.wasm": "a",
       "node_modules/b/add_bg.wasm": content,
     });
-    expect(await built(imports, "1", files("a"))).toMatchObject({ kind: "bundle" });
+    expect(await built(imports, "1", files("a"))).toMatchObject({ warnings: [] });
     expect(await built(imports, "1", files("b"))).toMatchObject({
-      problem: expect.stringContaining("node_modules/a/add_bg.wasm and node_modules/b/add_bg.wasm"),
+      module: expect.not.stringContaining("carries files"),
+      warnings: [expect.stringContaining("a/add_bg.wasm and node_modules/b/add_bg.wasm differ")],
     });
   });
 
@@ -276,6 +303,26 @@ describe("assets", () => {
     });
   });
 
+  it("in node_modules are to be copied, unless a native package reads its own", async () => {
+    const reads = 'require("fs").readFileSync(__dirname + "/own.txt");';
+    const imports = `${READS} import "fast"; readFileSync("node_modules/fonts/a.ttf");`;
+    await built(imports, "1", {
+      ...npmPackage("fast", reads, { version: "1.0.0", gypfile: true }),
+      "node_modules/fast/own.txt": "",
+      "node_modules/fonts/a.ttf": "",
+    });
+    const advice = "a.ttf, which a pod does not have: copy it out of node_modules";
+    expect((await oaas("deploy", "--print", "--image", "shop:1")).stderr).toContain(advice);
+    // The process of `oaas dev` adds its last warning to the error of a class that fails to load.
+    await built(`${imports} await import("late"); throw new Error("stop");`, "1", {
+      ...npmPackage("late", reads, { version: "1.0.0", gypfile: true }),
+      "node_modules/late/own.txt": "",
+    });
+    expect((await oaas("deploy", "--print")).stderr).toContain(
+      `the class reads node_modules/fonts/${advice}`,
+    );
+  });
+
   it("deploy explains a file that a package misses while it loads", async () => {
     const fonts = npmPackage("fonts", 'require("fs").readFileSync(__dirname + "/data/a.afm");');
     await built('import "fonts";', "1", fonts);
@@ -322,6 +369,7 @@ describe("an image", () => {
       ...npmPackage("fast", "module.exports = 7;", { version: "1.2.3", gypfile: true }),
       "package.json": manifest({ dependencies }),
       "package-lock.json": JSON.stringify({ lockfileVersion: 3, packages }),
+      ".npmrc": "@us:registry=http://127.0.0.1:9/",
       "cart.ts": orderText("", "1").replace("Order", "Cart"),
     });
     expect(await oaas("deploy", "--print")).toMatchObject({
@@ -358,6 +406,31 @@ describe("an image", () => {
       expect(await check(order?.code?.image?.sha256)).toMatchObject({ code: 0 });
     }
     expect(await call(join(home, "pod/class.mjs"))).toBe(7);
+  });
+
+  const fast = (specifier: string, more: object = {}): Files => ({
+    ...npmPackage("fast", "", { version: "1.2.3", gypfile: true, ...more }),
+    "package.json": manifest({ dependencies: { fast: specifier } }),
+  });
+
+  it.each<[string, object]>([
+    ["1.2.3", { private: true }],
+    ...["file:fast.tgz", "fast.tgz", "../fast", "us/fast#main", "workspace:*"].map(
+      (specifier): [string, object] => [specifier, {}],
+    ),
+  ])("gets no package of the same name for %s %j", async (specifier, more) => {
+    expect(await built('import "fast";', "1", fast(specifier, more))).toMatchObject({
+      problem: expect.stringContaining("publish it to a registry"),
+    });
+  });
+
+  it("needs a lock file for the packages of the project's registry", async () => {
+    const files = { ...fast("npm:@us/fast@^1.0.0"), ".npmrc": "@us:registry=http://127.0.0.1:9/" };
+    await built('import "fast";', "1", files);
+    expect(await oaas("build")).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("npm install --package-lock-only fast"),
+    });
   });
 
   it("is not written for classes that need none, and has a well-formed name", async () => {
