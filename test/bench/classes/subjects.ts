@@ -133,24 +133,24 @@ export class Counter extends DurableObject {
 }
 
 export default {
-  async fetch(request, { counters }) {
+  async fetch(request, { objects }) {
     const [, id, method] = new URL(request.url).pathname.split("/");
-    return Response.json(await counters.get(counters.idFromName(id))[method]());
+    return Response.json(await objects.get(objects.idFromName(id))[method]());
   },
 };
 `;
 
-function workerdConfig(port: number): string {
+function workerdConfig(port: number, className: string): string {
   return `using Workerd = import "/workerd/workerd.capnp";
 
 const config :Workerd.Config = (
-  sockets = [(name = "http", address = "127.0.0.1:${port}", http = (), service = "counters")],
+  sockets = [(name = "http", address = "127.0.0.1:${port}", http = (), service = "main")],
   services = [
-    (name = "counters", worker = (
+    (name = "main", worker = (
       compatibilityDate = "2025-01-01",
       modules = [(name = "worker.js", esModule = embed "worker.js")],
-      bindings = [(name = "counters", durableObjectNamespace = "Counter")],
-      durableObjectNamespaces = [(className = "Counter", uniqueKey = "bench", enableSql = true)],
+      bindings = [(name = "objects", durableObjectNamespace = "${className}")],
+      durableObjectNamespaces = [(className = "${className}", uniqueKey = "b", enableSql = true)],
       durableObjectStorage = (localDisk = "data"),
     )),
     (name = "data", disk = (path = "data", writable = true)),
@@ -160,17 +160,26 @@ const config :Workerd.Config = (
 `;
 }
 
-/** A Durable Object with SQLite storage, in the process that stores it. */
-export const startWorkerd: Start = async (folder, started) => {
-  const port = await freePort();
-  await writeFiles(folder, { "worker.js": WORKER, "config.capnp": workerdConfig(port) });
-  await mkdir(join(folder, "data"));
-  const server = new Server("workerd", port, (id, method) => `/${id}/${method}`);
-  started(server);
-  const { default: program } = peers("workerd") as { readonly default: string };
-  server.spawn("workerd", [program, "serve", "config.capnp"], folder);
-  await server.waitFor(server.url + server.pathOf("o1", "read"));
-};
+/**
+ * A Durable Object with SQLite storage, in the process that stores it. The worker finds its class
+ * in the binding `objects`, and must answer a POST of /o1/read.
+ */
+export const workerdWith =
+  (worker: string, className: string): Start =>
+  async (folder, started) => {
+    const port = await freePort();
+    const config = workerdConfig(port, className);
+    await writeFiles(folder, { "worker.js": worker, "config.capnp": config });
+    await mkdir(join(folder, "data"));
+    const server = new Server("workerd", port, (id, method) => `/${id}/${method}`);
+    started(server);
+    const { default: program } = peers("workerd") as { readonly default: string };
+    server.spawn("workerd", [program, "serve", "config.capnp"], folder);
+    await server.waitFor(server.url + server.pathOf("o1", "read"));
+  };
+
+/** The counter class in workerd. */
+export const startWorkerd: Start = workerdWith(WORKER, "Counter");
 
 function restateService(port: number): string {
   const sdk = pathToFileURL(peers.resolve("@restatedev/restate-sdk")).href;

@@ -36,6 +36,11 @@ export function atLeastTimes(factor: number): Target {
   return { text: `>= ${factor.toFixed(1)}x`, ok };
 }
 
+/** A target that requires less than `factor` times the reference figure. */
+export function belowTimes(factor: number): Target {
+  return { text: `< ${factor.toFixed(1)}x`, ok: ({ ratio = Infinity }) => ratio < factor };
+}
+
 /** A target that requires exactly this value. */
 export function exactly(wanted: number): Target {
   return { text: `= ${wanted}`, ok: ({ value }) => value === wanted };
