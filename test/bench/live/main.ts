@@ -76,7 +76,7 @@ const USAGE = `npm run bench -- live [OPTIONS]
   --rate N          broadcasts of a room in a second (250)
   --stored-rate N   stored messages of a room in a second (100)
   --rounds N        runs of each side, per part (4)
-  --seconds N       measured length of a run; grants are renewed every 3 s (3)
+  --seconds N       measured length of a run; covers one renewal of grants (3)
   --warm-up N       seconds of each load before its first run (20)
   --idle N          idle sockets (5000)
 

@@ -12,6 +12,8 @@ import { mayPass, OLD_MEMBER } from "./outcomes.ts";
 
 /** A grant of this age is renewed, so that a busy client does not wait for the renewal. */
 export const RENEW_MS = 3_000;
+/** Each renewal is up to this much later, so that a room's runs do not delay calls all at once. */
+const SPREAD_MS = 1_000;
 
 const TOO_SLOW = restFault(504, "TIMEOUT", `the method must grant within ${GRANT_MS} ms`);
 
@@ -47,6 +49,7 @@ export class GrantLease {
   readonly outlet: Outlet;
   readonly #clock: Clock;
   readonly #start: StartDelivery;
+  readonly #renewMs: number;
   /** Set by the first result of the method. */
   #started: { readonly grant: Grant | undefined; readonly delivery: Delivery } | undefined;
   /** The start of the newest run that has granted. */
@@ -58,7 +61,8 @@ export class GrantLease {
   /** Whether the last grant had run out when it arrived. */
   #wasLate = false;
 
-  constructor(outlet: Outlet, clock: Clock, start: StartDelivery) {
+  constructor(outlet: Outlet, clock: Clock, start: StartDelivery, random: () => number) {
+    this.#renewMs = RENEW_MS + SPREAD_MS * (1 - random());
     this.outlet = outlet;
     this.#clock = clock;
     this.#start = start;
@@ -83,7 +87,7 @@ export class GrantLease {
   /** Whether the grant holds now, and renews it if that is due. If not, `resume` follows. */
   isValid(): boolean {
     const ageMs = this.#clock.monotonicMs() - this.#grantedAtMs;
-    if (ageMs >= RENEW_MS) this.#ask();
+    if (ageMs >= this.#renewMs) this.#ask();
     return ageMs < GRANT_MS;
   }
 
@@ -104,7 +108,7 @@ export class GrantLease {
 
   /** Checks the grant after a change, so that a removed member is told even in a silent room. */
   tick(nowMs: number): void {
-    if (this.#hasChanged && nowMs - this.#grantedAtMs >= RENEW_MS) this.#ask();
+    if (this.#hasChanged && nowMs - this.#grantedAtMs >= this.#renewMs) this.#ask();
   }
 
   /** Ends the stream, unless a later request to the object's leader may succeed. */

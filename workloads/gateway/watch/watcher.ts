@@ -93,7 +93,9 @@ export class Watcher {
     const defaultMs = parts.host.calls.options.requestTimeoutMs + callMs;
     this.#opensByMs = nowMs + (request.timeoutMs ?? defaultMs);
     this.#checkAtMs = nowMs + RECHECK_MS;
-    this.lease = startDelivery && new GrantLease(this.#outlet(), parts.host.clock, startDelivery);
+    const { clock, calls } = parts.host;
+    const random = calls.options.random ?? Math.random;
+    this.lease = startDelivery && new GrantLease(this.#outlet(), clock, startDelivery, random);
   }
 
   /** The call of the method as this caller. */
