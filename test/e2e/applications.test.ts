@@ -12,7 +12,6 @@ import {
   submit,
 } from "#test/guides/examples/chat-page.ts";
 import { Example } from "#test/guides/examples/project.ts";
-import { runProgram } from "#test/integration/cli/project-folder.ts";
 import { Chromium, CHROMIUM_SKIP_REASON, type Page } from "#test/support/chromium.ts";
 import { startLoginProvider } from "#test/support/login-provider.ts";
 import { start as startOidcProvider } from "#test/support/oidc-provider.ts";
@@ -27,16 +26,14 @@ import type Order from "../../examples/shop/order.ts";
 
 import type { BankAccount, BankPackage, Transfer } from "./support/bank.ts";
 import { bankPackage, OPENING_CENTS } from "./support/bank.ts";
-import { killProcess } from "./support/faults.ts";
-import { condition, eventually, waitCondition, type AnyObject } from "./support/kube.ts";
+import { DATA_PODS, declareLogin, deletePackages, deployExample } from "./support/examples.ts";
+import { killPods, RECOVERY_MS, untilReplicated } from "./support/examples.ts";
+import { condition, eventually, type AnyObject } from "./support/kube.ts";
 import { hostAddress, openWorld, type World } from "./support/world.ts";
 
 const NAMESPACE = "e2e-applications";
-const ISSUER = { kind: "issuers.oaas.io", name: "login" };
 const READY = { type: "Ready", status: "True" };
-const DATA_PODS = "app.kubernetes.io/component=odgm";
 const CLASS_PODS = "app.kubernetes.io/component=function";
-const RECOVERY_MS = 240_000;
 
 let world: World;
 /** The steps that undo the setup of one application. They run in reverse order. */
@@ -61,63 +58,18 @@ async function copyExample(name: string): Promise<Example> {
 }
 
 async function declareIssuer(url: string, audience: string): Promise<void> {
-  const spec = { url, allowHttp: true, audiences: [audience], namespaces: [NAMESPACE] };
-  const metadata = { name: ISSUER.name };
-  await world.kube.apply(
-    JSON.stringify({ apiVersion: "oaas.io/v1alpha1", kind: "Issuer", metadata, spec }),
-  );
-  cleanups.push(() => world.kube.run("delete", ISSUER.kind, ISSUER.name));
-  await waitCondition(world.kube, ISSUER, READY, 60_000);
+  cleanups.push(await declareLogin(world, url, audience));
 }
 
-async function deletePackages(): Promise<void> {
-  await world.kube.run("delete", "opackages", "--all", "--timeout=180s");
-  const isGone = async (): Promise<boolean> => (await world.kube.list("pods")).length === 0;
-  await waitUntil(isGone, { what: "the pods to end", deadlineMs: RECOVERY_MS });
-}
-
-async function deploy({ folder }: Example): Promise<void> {
-  cleanups.push(deletePackages);
-  const env = { KUBECONFIG: world.cluster.kubeconfigPath };
-  const ran = await runProgram("bin/oaas.mjs", ["deploy", "-n", NAMESPACE], { cwd: folder, env });
-  if (ran.code !== 0) throw new Error(`oaas deploy has failed:\n${ran.stdout}${ran.stderr}`);
-  await untilReplicated();
-}
-
-async function untilReplicated(): Promise<void> {
-  const isReplicated = async (): Promise<boolean> => {
-    const collections = await world.kube.list("odgmcollections");
-    const told = collections.flatMap((one) => condition(one, "FullyReplicated") ?? []);
-    return told.length > 0 && told.every(({ status }) => status === "True");
-  };
-  await waitUntil(isReplicated, { what: "all replicas", deadlineMs: RECOVERY_MS, intervalMs: 500 });
-}
-
-function containerOf(pod: AnyObject | undefined): { restartCount: number; ready: boolean } {
-  const statuses = pod?.status?.["containerStatuses"] as
-    | readonly { restartCount: number; ready: boolean }[]
-    | undefined;
-  return statuses?.[0] ?? { restartCount: 0, ready: false };
+async function deploy(example: Example): Promise<void> {
+  cleanups.push(() => deletePackages(world));
+  await deployExample(world, example);
 }
 
 /** Sends SIGKILL to the pods' programs. Returns a function that waits until they are back. */
 async function kill(pods: readonly AnyObject[]): Promise<() => Promise<void>> {
-  expect(pods).not.toHaveLength(0);
-  for (const { metadata, spec } of pods) {
-    const node = String(spec?.["nodeName"]);
-    await killProcess(world, { pod: metadata.name, node, folder: "", claim: "" });
-  }
-  return async () => {
-    for (const pod of pods) {
-      const { name } = pod.metadata;
-      const isBack = async (): Promise<boolean> => {
-        const now = containerOf(await world.kube.get("pod", name));
-        return now.ready && now.restartCount > containerOf(pod).restartCount;
-      };
-      await waitUntil(isBack, { what: `${name} again`, deadlineMs: RECOVERY_MS, intervalMs: 500 });
-    }
-    await untilReplicated();
-  };
+  const untilBack = await killPods(world, pods);
+  return () => untilBack().then(() => untilReplicated(world));
 }
 
 /** One of the three data pods. Killing each in turn replaces the leader at least once. */
@@ -248,7 +200,10 @@ describe("the bank", () => {
 
   beforeAll(async () => {
     const env = await provider.listen(0, hostAddress(world));
-    cleanups.push(() => provider.close(), deletePackages);
+    cleanups.push(
+      () => provider.close(),
+      () => deletePackages(world),
+    );
     packages.push(
       { name: "north", shardType: "Raft", provider: env, durableCalls: "Hold" },
       { name: "south", shardType: "Basic", provider: env, durableCalls: "Hold" },

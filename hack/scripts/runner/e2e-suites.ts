@@ -191,6 +191,21 @@ const OTHERS: readonly E2eSuite[] = [
     about: ["examples/shop", "examples/chat", "workloads/sdk/client", ...CLASSES, ...GRID],
   },
   {
+    name: "live",
+    minutes: 4,
+    images: CODE,
+    about: [
+      "examples/chat",
+      "examples/document",
+      "workloads/sdk/client",
+      "workloads/sdk/react",
+      "workloads/gateway/socket",
+      "workloads/gateway/watch",
+      "workloads/odgm/watch",
+      "docs/guides/proxies.md",
+    ],
+  },
+  {
     name: "bad-days",
     minutes: 7,
     images: CODE,

@@ -30,17 +30,22 @@ function nginxFile(block: string, folder: string): string {
   return `${main}\nevents {}\nhttp {\naccess_log off;\n${paths.join("\n")}\n${block}}\n`;
 }
 
-/** Starts a proxy in front of the gateway's public port. */
+/** Starts a proxy in front of the gateway's public port, which is on loopback by default. */
 export async function startProxy(
   name: (typeof PROXIES)[number],
-  given: { readonly folder: string; readonly publicPort: number; readonly tls: ServerCertificate },
+  given: {
+    readonly folder: string;
+    readonly gatewayHost?: string;
+    readonly publicPort: number;
+    readonly tls: ServerCertificate;
+  },
 ): Promise<Proxy> {
   const { folder, publicPort, tls } = given;
   const shown = new RegExp(`\`\`\`${name}\n([^\`]*)`).exec(await readFile(GUIDE, "utf8"))?.[1];
   assert(shown !== undefined, `the guide configures ${name}`);
   const [host, port] = ["127.0.0.1", await freePort()];
   const block = shown
-    .replaceAll("gateway.oaas-system.svc:8081", `${host}:${publicPort}`)
+    .replaceAll("gateway.oaas-system.svc:8081", `${given.gatewayHost ?? host}:${publicPort}`)
     .replace(/ :?443 /, ` ${host}:${port} `)
     .replaceAll("/etc/oaas", folder);
   assert(!/\.svc|[ :]443 /.test(block), "every address of the guide is replaced");
