@@ -370,7 +370,7 @@ it("gives a model only the latest messages that fit, beginning with a question",
     call.say("ok").end();
     await answered;
     expect(call.prompt.includes("aaaa")).toBe(letter !== "c");
-    expect(JSON.parse(call.prompt)).toHaveProperty([0, "role"], "user");
+    expect(JSON.parse(call.prompt)).toHaveProperty("0.role", "user");
   }
 });
 
