@@ -17,7 +17,7 @@ import { wasmModuleText } from "./wasm-import.ts";
 /** The module that the runner provides. */
 export const SDK_MODULE = "oaas";
 /** The name by which "oaas/ai" imports that module. A bundled copy would have no running call. */
-const SDK_INDEX = "#workloads/sdk/classes/index.ts";
+const SDK_INDEX = /^#workloads\/sdk\/classes\/index\.[jt]s$/;
 const CODE_FILE = /\.([cm]?[jt]sx?|json)$/;
 /** Marks the resolutions that this plugin asks for, which it must not handle again. */
 const NESTED = Symbol("nested");
@@ -97,7 +97,7 @@ async function resolvePackage(
   { path, kind, importer, resolveDir }: OnResolveArgs,
   { inputs, withAddon, external }: Imports,
 ): Promise<OnResolveResult | undefined> {
-  if (path === SDK_INDEX) return { path: SDK_MODULE, external: true };
+  if (SDK_INDEX.test(path)) return { path: SDK_MODULE, external: true };
   if (path === SDK_MODULE) {
     // `require` and `import()` go through a static import, which is resolved when the class loads.
     return kind === "import-statement" ? { path, external: true } : { path, namespace: SDK_MODULE };
