@@ -192,7 +192,7 @@ const OTHERS: readonly E2eSuite[] = [
   },
   {
     name: "live",
-    minutes: 4,
+    minutes: 5,
     images: CODE,
     about: [
       "examples/chat",
