@@ -150,10 +150,13 @@ function document<T>(path: string): T {
 
 const BUNDLE = { sha256: "0a".repeat(32), parts: ["part"], methodTimeoutMs: 120_000 };
 
-/** The spec with one more function, whose code is a bundle. */
+/** The spec with two more functions, whose code is a bundle and an image. */
 function withBundle(spec: ClassRuntime["spec"]): ClassRuntime["spec"] {
   const bundled = { name: "bundled", provision: { code: { bundle: BUNDLE } } };
-  return { ...spec, functions: [...(spec.functions ?? []), bundled] };
+  const image = { reference: "class:1", sha256: "0c".repeat(32), methodTimeoutMs: 120_000 };
+  const code = { image, imagePullSecrets: [{ name: "registry" }] };
+  const built = { name: "built", provision: { code } };
+  return { ...spec, functions: [...(spec.functions ?? []), bundled, built] };
 }
 
 /** The visible effect of a runtime: its children, or the reason for none, and its status. */

@@ -1,3 +1,14 @@
 # Changes of crds/ since the last release that break users and are intended: a list of
 # {crd, path, change, reason}. `npm run unit -- hack/gen/baseline` prints what is missing.
-[]
+- crd: classruntimes.oaas.io
+  path: v1alpha1.spec.functions[].provision.code
+  change: RuleAdded
+  reason: The rule only gains the new field `image`, so every valid object stays valid.
+- crd: opackages.oaas.io
+  path: v1alpha1.spec.classes[].code
+  change: RuleAdded
+  reason: The rule only gains the new field `image`, so every valid object stays valid.
+- crd: opackages.oaas.io
+  path: v1alpha1.spec.functions[].provision.code
+  change: RuleAdded
+  reason: The rule only gains the new field `image`, so every valid object stays valid.
