@@ -141,6 +141,11 @@ const CODED = BASKET.flatMap(({ code }) =>
 const BUNDLED = testBundle("export default class Cart {}");
 const BUNDLE_CODE = { bundle: { ...BUNDLED.bundle, methodTimeoutMs: 120_000 } };
 const BUNDLE_FUNCTIONS = [{ name: "cart", provision: { code: BUNDLE_CODE } }];
+const IMAGE_CODE = {
+  image: { reference: "cart:1", sha256: BUNDLED.bundle.sha256, methodTimeoutMs: 120_000 },
+  imagePullSecrets: [{ name: "registry" }],
+};
+const IMAGE_FUNCTIONS = [{ name: "cart", provision: { code: IMAGE_CODE } }];
 
 /** Rotates the list so that it begins at the index `from`. */
 function turned(list: readonly object[], from: number): readonly object[] {
@@ -235,6 +240,14 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
       ...sample("sample-minimal", "OPackage"),
       spec: { functions: BUNDLE_FUNCTIONS },
     }),
+    base("built-class", {
+      ...sample("sample-minimal", "OPackage"),
+      spec: { classes: [{ name: "Cart", code: IMAGE_CODE }] },
+    }),
+    base("built", {
+      ...sample("sample-minimal", "OPackage"),
+      spec: { functions: IMAGE_FUNCTIONS },
+    }),
     base("linked", sample("sample-minimal", "OPackage"), {
       classes: [{ name: "Note", ...LINKED }, { name: "Page" }],
       functions: [MAKE],
@@ -264,6 +277,7 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
       base(`basket-${index}`, sample("sample-minimal", "ClassRuntime"), { functions }),
     ),
     base("bundled", sample("sample-minimal", "ClassRuntime"), { functions: BUNDLE_FUNCTIONS }),
+    base("built", sample("sample-minimal", "ClassRuntime"), { functions: IMAGE_FUNCTIONS }),
     base("linked", sample("sample-minimal", "ClassRuntime"), {
       functions: [MAKE],
       resolvedClass: RELATED,

@@ -4,6 +4,7 @@ import type { Schema } from "./schema.ts";
 
 /** For each string pattern in our CRDs: a short matching text, and how to make a long one. */
 const SAMPLES: Readonly<Record<string, readonly [string, (length: number) => string]>> = {
+  "^\\S+$": ["a", (length) => "b".repeat(length)],
   "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\\.[A-Za-z_][A-Za-z0-9_-]*$": [
     "p.C",
     (n) => `p.${long("C", n - 2)}`,
