@@ -25,8 +25,12 @@ export default class Cart extends OaaSObject {
 export const SHOP_FILES = {
   "package.json": '{ "name": "shop", "type": "module" }',
   "cart.ts": CART,
-  "courier.ts": `import { method, OaaSObject, sleep } from "oaas";
+  "courier.ts": `import { method, OaaSObject, presence, sleep, Table } from "oaas";
 export default class Courier extends OaaSObject {
+  stops = new Table();
+  @method({ readonly: true }) route() { return this.stops.feed(); }
+  @method({ readonly: true }) enter() { return presence({ user: "guest" }); }
+  @method({ readonly: true, stateless: true }) vans() { return 0; }
   @method({ durable: true }) async ship() {
     await this.step("pack", () => "box");
     throw new Error("no van");
@@ -97,5 +101,8 @@ export async function seedShop(url: string): Promise<Targets> {
     ["^cancelObjectCall", { oid: "eve", id: await storeCall(`${courier}/objects/eve`, "ship") }],
     ["^interruptObjectCall", { oid: "ida", id: await storeCall(`${courier}/objects/ida`, "rest") }],
     ["^interruptOwnCall", { fn: "rest" }],
+    ["^followFeed", { cls: "shop.Courier", fn: "route" }],
+    ["^joinPresence", { cls: "shop.Courier", fn: "enter" }],
+    ["^watchStateless", { cls: "shop.Courier", fn: "vans" }],
   ];
 }

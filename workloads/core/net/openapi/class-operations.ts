@@ -11,7 +11,7 @@ import {
   responseRef,
   WRITE_ERRORS,
 } from "./responses.ts";
-import { TEXT } from "./schemas.ts";
+import { COUNT, TEXT } from "./schemas.ts";
 
 const PROTOBUF = { "application/x-protobuf": {} };
 const BYTES = { "application/octet-stream": {} };
@@ -19,6 +19,20 @@ const EVENTS = { "text/event-stream": {} };
 const PAYLOAD = {
   description: "The payload of the function, which may have any media type.",
   content: { ...json({}), [TYPED_JSON]: { schema: schemaRef("TypedJson") }, ...BYTES },
+};
+const JOINING = {
+  description: "The member, and the argument of the method.",
+  required: true,
+  content: json({
+    type: "object",
+    required: ["session"],
+    properties: {
+      session: { type: "string", pattern: "^[A-Za-z0-9_-]{16,64}$" },
+      connection: { ...COUNT, maximum: 2 ** 32 - 1 },
+      state: {},
+      argument: {},
+    },
+  }),
 };
 const READ = parameters("consistency", "staleness", "session");
 const WRITE = parameters("ifMatch", "ifAbsent", "idempotencyKey", "session");
@@ -178,10 +192,11 @@ function watchOf(
   operationId: string,
   summary: string,
   events = '`result` with `{"value"}`',
+  requestBody: Part = PAYLOAD,
 ): Paths[string] {
   const description = `Events ${events}, until an \`error\`.`;
   const responses = { 200: { description, content: EVENTS }, ...CALL_ERRORS };
-  return { post: { operationId, summary, requestBody: PAYLOAD, responses } };
+  return { post: { operationId, summary, requestBody, responses } };
 }
 
 const STREAMS: Paths = {
@@ -196,6 +211,7 @@ const STREAMS: Paths = {
     "joinPresence",
     "Join the presence that a method grants",
     "`joined`, `members` and `changes`",
+    JOINING,
   ),
   "/objects/{oid}/streams/{fn}": {
     post: {
