@@ -87,7 +87,7 @@ export class Provider {
       for (const id of before) states.delete(id);
       for (const { user, state } of others) {
         if (!state?.awareness || state.clientId === ownId) continue;
-        // Editors show `user.name`, which comes from the class, so that nobody can forge it.
+        // Editors show `user.name`, which comes from the class, so that no member can forge it.
         states.set(state.clientId, { ...state.awareness, user: { name: user } });
       }
       const added = [...states.keys()].filter((id) => id !== ownId && !before.includes(id));

@@ -91,7 +91,7 @@ function withDevelopmentToken(): void {
     }
   });
 
-  it("shows who is here and typing, until a page is left", async () => {
+  it("shows present and typing users, until a page is left", async () => {
     const shows = (text: string): Promise<void> =>
       alice.until(`document.querySelector("#here").textContent === "Here: you, ${text}"`);
     const bob = await enter("bob", "general");

@@ -26,7 +26,7 @@ import type { TestClient } from "./testing/client.ts";
 
 const SOON_MS = 300;
 
-/** Gateways before one leader, and a method that grants to everyone who is not `banned`. */
+/** Gateways before one leader, and a method that grants to each user outside `banned`. */
 class Stage {
   readonly time = new VirtualTimers();
   readonly table = new TestTable();

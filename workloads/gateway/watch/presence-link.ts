@@ -36,7 +36,7 @@ const NO_ROOM = restFault(
     `${PRESENCE_MAX.podBytes / 1024 / 1024} MiB for states`,
   { retryAfterSeconds: 5 },
 );
-const REPLACED = restFault(400, "INVALID_REQUEST", "this session has a newer connection");
+const REPLACED = restFault(400, "INVALID_REQUEST", "this member has a newer connection");
 
 /** Serves the members of one object, from the first `add` until the last of them has left. */
 export class PresenceLink implements MemberLink {

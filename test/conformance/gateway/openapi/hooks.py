@@ -23,7 +23,7 @@ UNPREDICTABLE = [
     # These depend on earlier requests.
     r"VERSION_MISMATCH:",
     r"KEY_REUSED:",
-    r"INVALID_REQUEST: this session has a newer connection",
+    r"INVALID_REQUEST: this member has a newer connection",
     # The pattern of a version has 20 digits, and so admits numbers beyond 64 bits.
     r"INVALID_PRECONDITION: If-Match takes",
     r"DECODE_ERROR: expected_object_version: must be a u64",

@@ -37,7 +37,7 @@ export function methodWorld(what: MethodCall, attempt: Attempt, own: Own | undef
     find: (request) => {
       attempt.checkInsideStep("query");
       if (WATCH_OPTION in what.call.options) (run.queries ??= new QueryLog()).add(request);
-      // A method queries its own package with the rights of its class, whoever has called it.
+      // A method queries its own package with the rights of its class, for every caller.
       return attempt.read(() => world.find(request));
     },
     remember: (ref, query, request) => attempt.remember(ref, query, request),

@@ -14,7 +14,7 @@ class Room extends OaaSObject {
     this.owner = owner;
   }
   shown(): string {
-    if (this.owner === "nobody") throw new OaaSError("closed");
+    if (this.owner === "closed") throw new OaaSError("closed");
     return this.owner;
   }
   async neighbour(): Promise<unknown> {
@@ -56,7 +56,7 @@ it("follows its object until the method fails, and refuses a method that writes"
   expect((await owners.next()).value).toBe("");
   await give("a", "anna");
   expect((await owners.next()).value).toBe("anna");
-  await give("a", "nobody");
+  await give("a", "closed");
   await expect(owners.next()).rejects.toThrow("closed");
   await expect(world.watch("t.Room", "a", "give", "x").next()).rejects.toThrow("not readonly");
 });
