@@ -39,6 +39,9 @@ class Stage {
   outage: Reason | undefined;
   /** Fails all requests at the leader. */
   refusal: Reason | undefined;
+  /** How long the leader's answers take. */
+  delayMs = 1;
+  tableName = "t";
   #leader = this.#newLeader();
   #sessions = 0;
 
@@ -115,7 +118,7 @@ class Stage {
   #answer(kind: "feed" | "presence", principal: string): Answer {
     const user =
       /login:(\w+)/.exec(`${principal} ${Buffer.from(principal, "base64url")}`)?.[1] ?? "";
-    const granted = resultOf({ kind, table: "t", user }, 1_000, false);
+    const granted = resultOf({ kind, table: this.tableName, user }, 1_000, false);
     if (this.outage !== undefined) return this.outage;
     if (this.banned.has(user)) return { ...granted, status: ResponseStatus.APP_ERROR };
     return { ...granted, headers: { ...granted.headers, [GRANT_HEADER]: "true" } };
@@ -129,7 +132,7 @@ class Stage {
     const request = call.request instanceof Uint8Array ? call.request : joined(call.request);
     let isCancelled = false;
     const later = (answer: Parameters<OnReply>[0]): void =>
-      void this.time.schedule(1, () => isCancelled || reply(answer));
+      void this.time.schedule(this.delayMs, () => isCancelled || reply(answer));
     const ok = ([response = new Uint8Array(0)]: readonly Uint8Array[]): void =>
       later({ ...failedReply(0, 0, "", ""), response });
     const fail = ({ code }: { readonly code: string }): void =>
@@ -238,14 +241,29 @@ describe("a feed", () => {
     expect([client.error, stage.gateways[0].hub.size]).toMatchObject([{ status: 422 }, 0]);
   });
 
-  it("pauses while the method cannot run, and loses nothing", async () => {
+  it("ends without an error when the method grants another table", async () => {
+    const stage = new Stage("feed");
+    const client = stage.follow("anna");
+    await stage.pass();
+    stage.tableName = "other";
+    stage.changed();
+    await stage.pass(GRANT_MS);
+    expect([client.end, client.error]).toEqual(["ended", undefined]);
+  });
+
+  it.each([
+    ["before the read", GRANT_MS, 1],
+    ["during the read", 0, GRANT_MS],
+  ])("pauses if its grant runs out %s, and loses nothing", async (_when, waitMs, delayMs) => {
     const stage = new Stage("feed");
     const client = stage.follow("anna");
     await stage.pass();
     stage.outage = "NO_LEADER";
-    await stage.pass(GRANT_MS);
+    await stage.pass(waitMs);
+    stage.delayMs = delayMs;
     stage.push("secret");
-    await stage.pass(GRANT_MS);
+    await stage.pass(GRANT_MS + SOON_MS);
+    stage.delayMs = 1;
     expect([rowsOf(client), client.end]).toEqual([["reset"], undefined]);
     stage.outage = undefined;
     await stage.pass(2 * GRANT_MS);
@@ -347,6 +365,7 @@ describe("presence", () => {
 
   it.each(["anna", "ben"])("passes nothing on once %s was removed elsewhere", async (removed) => {
     const { stage, anna, ben } = await twoMembers();
+    await stage.pass(GRANT_MS);
     stage.banned.add(removed);
     await stage.pass(GRANT_MS);
     ben.send('{"broadcast":"secret"}');
@@ -365,6 +384,16 @@ describe("presence", () => {
     ben.send('{"state":2}');
     await stage.pass(2_000);
     expect([listOf(anna), broadcastsOf(anna)]).toEqual([["anna=1", "ben=2"], ["once"]]);
+  });
+
+  it("announces a state again whose request has failed", async () => {
+    const { stage, anna, ben } = await twoMembers();
+    stage.refusal = "OVERLOADED";
+    ben.send('{"state":2}');
+    await stage.pass();
+    stage.refusal = undefined;
+    await stage.pass(2_000);
+    expect(listOf(anna)).toEqual(["anna=1", "ben=2"]);
   });
 
   it("drops the members of a silent gateway, except one that has reconnected", async () => {

@@ -23,7 +23,6 @@ export const POLL_SPACING_MS = 50;
 /** The backoff after a failed poll. */
 export const POLL_RETRY = { baseMs: 100, maxMs: 5_000 };
 
-/** Ends a watch whose poll has reached an older release, so that its client tries again. */
 /** The address of a watched object. */
 export type ObjectAddress = Pick<CallSubject, "cls" | "namespace" | "partition" | "object">;
 

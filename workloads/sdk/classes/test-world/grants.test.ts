@@ -1,7 +1,8 @@
 // Feeds and presence in a TestWorld, which also tests the checksums that the host keeps.
-import { expect, it } from "@jest/globals";
+import { expect, it, jest } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
+import { GRANT_MS } from "#api/workload/oaas/calls/grants.ts";
 
 import { OaaSError, OaaSObject, presence, Table, TestWorld } from "../index.ts";
 import { expose } from "../testing/expose.ts";
@@ -44,6 +45,10 @@ class Room extends OaaSObject {
     await this.object("t.Room/0/house").invoke("all");
     return presence({ user: "guest" });
   }
+  slow(): unknown {
+    jest.spyOn(performance, "now").mockReturnValueOnce(performance.now() + 2 * GRANT_MS);
+    return this.rows.feed();
+  }
   nested(): unknown {
     return { feed: this.rows.feed() };
   }
@@ -64,7 +69,10 @@ expose(Room, {
     ["post", "put", "edit", "remove", "clear", "ban", "writing"].map((name) => [name, {}]),
   ),
   ...Object.fromEntries(
-    ["all", "visit", "history", "enter", "nested", "nameless"].map((name) => [name, readonly]),
+    ["all", "visit", "history", "enter", "slow", "nested", "nameless"].map((name) => [
+      name,
+      readonly,
+    ]),
   ),
 });
 
@@ -185,4 +193,17 @@ it("explains a call of a granting method", async () => {
   const { room } = open();
   await expect(room.invoke("history")).rejects.toThrow("open it with feed(object).history()");
   await expect(room.invoke("writing")).rejects.toThrow("must be readonly");
+});
+
+it("warns of a method that is slower than its grant lasts", async () => {
+  const { world } = open();
+  for (const method of ["history", "slow"]) {
+    const pages = world.feed("t.Room", "a", method);
+    await pages.next();
+    await pages.return();
+  }
+  jest.restoreAllMocks();
+  expect(world.lines.map(({ message }) => message)).toEqual([
+    expect.stringContaining("slow has taken 5 seconds or more"),
+  ]);
 });
