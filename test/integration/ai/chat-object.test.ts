@@ -171,6 +171,22 @@ it("keeps a refused question, so that regenerating sends it and deletes no answe
   expect(await stored("retry")).toEqual(["q", "a", "mine", "b"]);
 });
 
+it("keeps a refused edit, so that regenerating sends it", async () => {
+  const page = open("refused-edit", "ben");
+  const { answered } = await begin("refused-edit", { message: question("1", "q") });
+  const call = await model.next();
+  await page.shows("ready", "q");
+  void page.hook.current.sendMessage({ text: "edited", messageId: "1" });
+  await page.shows("error", "edited");
+  call.say("a").end();
+  await answered;
+  await page.shows("error", "edited");
+  void page.hook.current.regenerate();
+  (await model.next()).say("b").end();
+  await page.shows("ready", "edited", "b");
+  expect(await stored("refused-edit")).toEqual(["edited", "b"]);
+});
+
 it("joins a turn without a call from a page in error", async () => {
   const page = open("lost");
   page.ask("over budget");

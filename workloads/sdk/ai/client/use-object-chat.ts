@@ -23,7 +23,7 @@ export type ObjectChatOptions<Message extends UIMessage = UIMessage> = Omit<
 interface Memory {
   /** The messages of the previous result. */
   stored: readonly UIMessage[];
-  /** Whether the page ends with a question that the object has not taken. */
+  /** Whether the page ends with a question or an edit that the object has not taken. */
   hasUnsent: boolean;
   /** The turn that was joined last. */
   joined: string | null;
@@ -66,10 +66,13 @@ export function useObjectChat<Message extends UIMessage = UIMessage>(
     if (data === undefined || transport.isBusy) return;
     setMessages((shown) => {
       // Without its refused question, `regenerate` would replace the answer before it.
-      const known = new Set([...memory.stored, ...data.messages].map((message) => message.id));
-      const unsent = shown.slice(-1).filter((last) => last.role === "user" && !known.has(last.id));
-      memory.hasUnsent = unsent.length > 0;
-      return [...data.messages, ...unsent];
+      const last = shown.at(-1);
+      const known = [...memory.stored, ...data.messages];
+      const unsent = last?.role === "user" && !known.some((one) => isSame(one, last)) && last;
+      memory.hasUnsent = unsent !== false;
+      if (unsent === false) return data.messages;
+      const edited = data.messages.findIndex((message) => message.id === unsent.id);
+      return [...data.messages.slice(0, edited === -1 ? undefined : edited), unsent];
     });
     memory.stored = data.messages;
     // A joined answer would appear below the refused question.
@@ -84,4 +87,13 @@ export function useObjectChat<Message extends UIMessage = UIMessage>(
     if (error instanceof CallError && error.code === "ERASED") setMessages([]);
   }, [error, setMessages]);
   return { ...helpers, stop, error: helpers.error ?? error };
+}
+
+/** An edit keeps the id. The object may store the fields of a part in another order, or fewer. */
+function isSame(stored: UIMessage, shown: UIMessage): boolean {
+  const contentOf = ({ parts }: UIMessage): string =>
+    JSON.stringify(
+      parts.map((part) => ("data" in part ? part.data : JSON.stringify(part, ["text", "url"]))),
+    );
+  return stored.id === shown.id && contentOf(stored) === contentOf(shown);
 }
