@@ -110,6 +110,16 @@ export function batchBytes(batch: IndexBatch): number {
   return total;
 }
 
+/** One batch with the conditions and effects of both. */
+export function joinBatches(batch: IndexBatch, more: Partial<IndexBatch>): IndexBatch {
+  const { conditions = [], set = [], remove = [] } = more;
+  return {
+    conditions: [...conditions, ...batch.conditions],
+    set: [...set, ...batch.set],
+    remove: [...remove, ...batch.remove],
+  };
+}
+
 /** Throws INVALID unless the index can hold this key. */
 export function checkKey(key: string): void {
   if (key === "") throw new IndexError("INVALID", "a key of the index must not be empty");

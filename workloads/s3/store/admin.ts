@@ -11,13 +11,14 @@ import {
   type BucketSettings,
   GATEWAY,
   gatewayKey,
-  LIVE,
   liveBucketKey,
+  liveValue,
   PREFIX,
   STORE,
   STORE_KEY,
   USAGE,
   usageKey,
+  VERSIONS_FORMAT,
 } from "#workloads/core/s3/layout/entries.ts";
 
 import type { IndexBatch } from "../index/port.ts";
@@ -36,8 +37,7 @@ import { StoreError } from "./object-store.ts";
 import type { Pool } from "./pool.ts";
 import { scanAll } from "./scan.ts";
 
-type Change = Pick<IndexBatch, "set" | "remove">;
-
+const NO_CHANGE: IndexBatch = { conditions: [], set: [], remove: [] };
 const ATTEMPTS = 8;
 const STORE_ID_LENGTH = 32;
 
@@ -115,15 +115,18 @@ export class StoreAdmin {
     return translated(this.#initialize());
   }
 
-  /** Creates a bucket or changes its settings. */
+  /** Creates a bucket or changes its settings. Versioning waits for older gateways to be gone. */
   putBucket(name: string, settings: BucketSettings): Promise<"done" | "other-owner"> {
     assert(isName(name), "a bucket's name has 1 to 128 characters");
     const { rng, clock } = this.#context;
-    return this.#changeBucket(name, settings.owner, (current) => {
+    return this.#changeBucket(name, settings.owner, async (current) => {
       const id = current?.id ?? randomHex(rng, BUCKET_ID_LENGTH);
-      const value = BUCKET.encode({ id, createdMs: current?.createdMs ?? clock.nowMs(), settings });
-      const live = { key: liveBucketKey(id), value: LIVE };
-      return { set: [{ key: bucketKey(name), value }, live], remove: [] };
+      const createdMs = current?.createdMs ?? clock.nowMs();
+      const versioning = settings.versioning ?? current?.versioning;
+      const value = BUCKET.encode({ id, createdMs, settings, versioning });
+      const live = { key: liveBucketKey(id), value: liveValue(versioning) };
+      const { conditions, set } = versioning === undefined ? NO_CHANGE : await this.#planFormat();
+      return { conditions, set: [{ key: bucketKey(name), value }, live, ...set], remove: [] };
     });
   }
 
@@ -131,9 +134,13 @@ export class StoreAdmin {
   deleteBucket(name: string, owner: string): Promise<"done" | "other-owner"> {
     if (!isName(name)) return Promise.resolve("done");
     return this.#changeBucket(name, owner, (current) => {
-      if (current === undefined) return { set: [], remove: [] };
+      if (current === undefined) return NO_CHANGE;
       const { id } = current;
-      return { set: [], remove: [bucketKey(name), liveBucketKey(id), usageKey(id)] };
+      return {
+        conditions: [],
+        set: [],
+        remove: [bucketKey(name), liveBucketKey(id), usageKey(id)],
+      };
     });
   }
 
@@ -193,10 +200,26 @@ export class StoreAdmin {
     return "done";
   }
 
+  /** Raises the marker's format. That stops older gateways, so it waits until they are replaced. */
+  async #planFormat(): Promise<IndexBatch> {
+    const { index } = this.#context;
+    const equals = await readMarker(index);
+    const conditions = [{ key: STORE_KEY, equals }];
+    const marker = STORE.decode(equals);
+    if (marker.hasVersions) return { conditions, set: [], remove: [] };
+    for await (const { value } of scanAll(index, PREFIX.gateway)) {
+      if ((GATEWAY.decode(value).format ?? 1) >= VERSIONS_FORMAT) continue;
+      const text = "versioning waits for a gateway of an older release; finish the store's upgrade";
+      throw new StoreError("UNAVAILABLE", text);
+    }
+    const value = STORE.encode({ ...marker, hasVersions: true });
+    return { conditions, set: [{ key: STORE_KEY, value }], remove: [] };
+  }
+
   async #changeBucket(
     name: string,
     owner: string,
-    change: (current: BucketEntry | undefined) => Change,
+    change: (current: BucketEntry | undefined) => IndexBatch | Promise<IndexBatch>,
   ): Promise<"done" | "other-owner"> {
     const key = bucketKey(name);
     try {
@@ -204,9 +227,9 @@ export class StoreAdmin {
         const equals = await this.#context.index.get(key);
         const current = equals === undefined ? undefined : BUCKET.decode(equals);
         if (current !== undefined && current.settings.owner !== owner) return "other-owner";
-        const { set, remove } = change(current);
+        const { conditions, set, remove } = await change(current);
         const outcome = await this.#committer.commit({
-          conditions: [{ key, equals }],
+          conditions: [{ key, equals }, ...conditions],
           set,
           remove,
         });

@@ -5,7 +5,7 @@ import { STORE_LIMITS, StoreError } from "./object-store.ts";
 import type { Body, Bucket, Digests, Refusal } from "./object-store.ts";
 import type { Placement } from "./placement.ts";
 import { isRefusal, TOO_LARGE } from "./refusals.ts";
-import { type Decision, transact, type Writing } from "./transaction.ts";
+import { type Decide, type Decision, transact, type Writing } from "./transaction.ts";
 
 /** A body whose chunks are durable. */
 export interface StoredBody {
@@ -16,6 +16,8 @@ export interface StoredBody {
 
 /** The callbacks through which a request's body is stored. */
 export interface BodyUse<Result> {
+  /** The key of the object, unless the body is a part. */
+  readonly key?: string;
   /** Returns the size of the object that the body replaces, for the quota. */
   readonly replacedBytes: () => Promise<number>;
   /**
@@ -24,6 +26,7 @@ export interface BodyUse<Result> {
   readonly decide: (
     stored: StoredBody,
     failed: string | undefined,
+    bucket: Bucket,
   ) => Promise<Decision<Result> | Refusal>;
 }
 
@@ -50,17 +53,18 @@ export async function storeBody<Result>(
     const late = await quotas.check(bucket, sizeBytes, use.replacedBytes);
     if (late !== undefined) return late;
     let { chunks } = appended;
-    const result = await transact(writing, bucket, async (failed) => {
+    const decide: Decide<Result> = async (failed, current) => {
       if (failed !== undefined && placement.failed(failed)) {
         chunks = await moveChunks(context, placement, chunks);
       }
-      const decision = await use.decide({ chunks, sizeBytes, digests }, failed);
+      const decision = await use.decide({ chunks, sizeBytes, digests }, failed, current);
       if (isRefusal(decision) || decision.batch === undefined) return decision;
       body.beforeCommit?.();
       const { set, remove } = decision.batch;
       const conditions = [...decision.batch.conditions, ...placement.conditions(chunks)];
       return { batch: { conditions, set, remove }, result: decision.result };
-    });
+    };
+    const result = await transact(writing, bucket, decide, use.key);
     if (!isRefusal(result)) quotas.wrote(bucket, sizeBytes);
     return result;
   } finally {

@@ -1,20 +1,36 @@
-// Listings of objects and of uploads. A page continues after the last key that it saw, so no key
-// that exists throughout is missed or repeated. The keys under a common prefix are skipped in the
+// Listings of objects, versions and uploads. A page continues after the last key that it saw, so no
+// key that exists throughout is missed or repeated. The keys under a common prefix are skipped in the
 // index, so a listing costs about as much as it returns.
 import { cutUtf8 } from "#api/base/index.ts";
 import {
+  NULL_VERSION,
+  nullVersionOf,
   OBJECT,
   objectPrefix,
+  oldestSlot,
+  parseObjectKey,
   parseUploadKey,
+  parseVersionKey,
   UPLOAD,
   uploadPrefix,
+  VERSION,
+  versionKey,
+  versionPrefix,
 } from "#workloads/core/s3/layout/entries.ts";
 
-import type { Index, IndexEntry } from "../index/port.ts";
+import type { Index, IndexEntry, IndexPage, IndexScan } from "../index/port.ts";
 import { STORE_LIMITS } from "./object-store.ts";
-import type { Bucket, Listing, ListRequest, ObjectInfo, UploadInfo } from "./object-store.ts";
-import { infoOf } from "./reads.ts";
+import type {
+  Bucket,
+  Listing,
+  ListRequest,
+  ObjectInfo,
+  UploadInfo,
+  VersionInfo,
+} from "./object-store.ts";
+import { infoOf, versionInfoOf } from "./reads.ts";
 import { keyRefusal } from "./refusals.ts";
+import { readNullSlot } from "./versions.ts";
 
 /** The source of a listing: one kind of entry in one bucket. */
 interface Source<Item> {
@@ -71,8 +87,65 @@ export function listUploads(
   });
 }
 
-async function listPage<Item>(
+/** See `ObjectStore.listVersions`. The position of a page names a slot, also for a null version. */
+export async function listVersions(
   index: Index,
+  { id: bucketId }: Bucket,
+  request: ListRequest,
+  afterVersionId?: string,
+): Promise<Listing<VersionInfo>> {
+  let slot = keyRefusal(request.after) === undefined ? afterVersionId : undefined;
+  if (slot === NULL_VERSION) slot = await readNullSlot(index, { bucketId, key: request.after });
+  return listPage({ scan: (scan) => scanVersions(index, bucketId, scan) }, request, {
+    base: versionPrefix(bucketId),
+    afterSuffix: `\0${slot ?? LAST_CHARACTER}`,
+    markerOf: (indexKey) => {
+      const { key: after, slot: versionId } = parseVersionKey(indexKey);
+      return { after, versionId };
+    },
+    itemOf: (key, entry) =>
+      versionInfoOf(key, parseVersionKey(entry.key).slot, VERSION.decode(entry.value)),
+  });
+}
+
+/**
+ * Scans versions as if the objects from before versioning had moved among them. Objects are read
+ * first, so one that moves meanwhile is not missed.
+ */
+async function scanVersions(index: Index, bucketId: string, scan: IndexScan): Promise<IndexPage> {
+  const { prefix, limit } = scan;
+  const inObjects = (key: string): string =>
+    objectPrefix(bucketId) + (key.slice(versionPrefix(bucketId).length).split("\0")[0] ?? "");
+  for (let { after = "" } = scan; ;) {
+    const objects = await index.scan({ prefix: inObjects(prefix), after: inObjects(after), limit });
+    const versions = await index.scan({ prefix, after, limit });
+    const moved = new Set(versions.entries.map(({ key }) => inObjects(key)));
+    const plain = objects.entries.flatMap(({ key, value }) => {
+      const object = moved.has(key) ? undefined : OBJECT.decode(value);
+      if (object === undefined || object.slot !== undefined) return [];
+      const slotKey = versionKey(bucketId, parseObjectKey(key).key, oldestSlot(object));
+      return { key: slotKey, value: VERSION.encode(nullVersionOf(object)) };
+    });
+    // The page ends where the first of the two scans has ended.
+    const lastObject = parseObjectKey(objects.entries.at(-1)?.key ?? "").key;
+    const [end] = [
+      ...(objects.more ? [versionKey(bucketId, lastObject, LAST_CHARACTER)] : []),
+      ...(versions.more ? versions.entries.slice(-1).map(({ key }) => key) : []),
+    ].sort(compareKeys);
+    const entries = [...plain, ...versions.entries]
+      .filter(({ key }) => end === undefined || compareKeys(key, end) <= 0)
+      .sort((a, b) => compareKeys(a.key, b.key));
+    if (end === undefined || entries.length > 0) return { entries, more: end !== undefined };
+    after = end;
+  }
+}
+
+function compareKeys(a: string, b: string): number {
+  return Buffer.compare(Buffer.from(a), Buffer.from(b));
+}
+
+async function listPage<Item>(
+  index: Pick<Index, "scan">,
   request: ListRequest,
   { base, afterSuffix, markerOf, itemOf }: Source<Item>,
 ): Promise<Listing<Item>> {

@@ -2,9 +2,7 @@
 // upload's token and Complete is conditional on it, so an object consists of exactly the parts that
 // Complete checked. Parts that no upload or object needs are left to the sweeper.
 import {
-  OBJECT,
   type ObjectEntry,
-  objectKey,
   parsePartKey,
   PART,
   partKey,
@@ -16,7 +14,7 @@ import {
   uploadTokenKey,
 } from "#workloads/core/s3/layout/entries.ts";
 
-import type { IndexCondition, IndexEntry } from "../index/port.ts";
+import { type IndexCondition, type IndexEntry, joinBatches } from "../index/port.ts";
 import { storeBody } from "./body.ts";
 import { type Context, randomHex } from "./context.ts";
 import { STORE_LIMITS } from "./object-store.ts";
@@ -32,11 +30,11 @@ import type {
   UploadSettings,
 } from "./object-store.ts";
 import { runsOf } from "./put-parts.ts";
-import { infoOf, readObject } from "./reads.ts";
+import { idOf, infoOf, readVersion } from "./reads.ts";
 import { headersRefusal, isRefusal, keyRefusal, NO_UPLOAD } from "./refusals.ts";
 import { scanAll } from "./scan.ts";
-import { type Decision, guardObject, transact, type Writing } from "./transaction.ts";
-import { newVersion } from "./writes.ts";
+import { type Decide, type Decision, guardObject, transact, type Writing } from "./transaction.ts";
+import { newVersion, planWrite } from "./writes.ts";
 
 /** An id starts with the time, so that the uploads of one key sort by age. */
 const ID_TIME_LENGTH = 12;
@@ -156,18 +154,24 @@ export async function completeUpload(
   const { context } = writing;
   const refusal = keyRefusal(ref.key) ?? orderRefusal(request.parts);
   if (refusal !== undefined) return refusal;
-  const result = await transact(writing, bucket, async () => {
-    const decision = await decideCompletion(writing, bucket, ref, request);
+  const decide: Decide<ObjectInfo> = async (_failed, current) => {
+    const decision = await decideCompletion(writing, current, ref, request);
     if (!isRefusal(decision)) return decision;
     // An earlier or concurrent attempt of the same client may have made the object.
-    const object = await readObject(context, bucket, ref.key);
-    if (object !== undefined && isMadeBy(object, ref.uploadId, request.parts)) {
+    const found = await readVersion(context, bucket, ref.key);
+    const object = found?.version.object;
+    if (
+      found !== undefined &&
+      object !== undefined &&
+      isMadeBy(object, ref.uploadId, request.parts)
+    ) {
       const parts = await checkParts(context, ref.uploadId, request.parts);
-      if (!isRefusal(parts)) return { result: infoOf(ref.key, object) };
+      if (!isRefusal(parts)) return { result: infoOf(ref.key, object, idOf(found)) };
     }
     // If the upload has ended meanwhile, a condition may have failed on the upload's own object.
     return (await readUpload(context, bucket, ref)) === undefined ? NO_UPLOAD : decision;
-  });
+  };
+  const result = await transact(writing, bucket, decide, ref.key);
   if (!isRefusal(result)) writing.quotas.freed(bucket);
   return result;
 }
@@ -199,12 +203,13 @@ async function decideCompletion(
     tags: upload.info.tags,
     content: { kind: "parts", uploadId, multipart: true, runs: runsOf(parts) },
   };
-  const batch = {
+  const plan = await planWrite(context, bucket, key, object);
+  if (isRefusal(plan)) return plan;
+  const batch = joinBatches(plan.batch, {
     conditions: [upload.isOpen, token, ...guard],
-    set: [{ key: objectKey(bucket.id, key), value: OBJECT.encode(object) }],
     remove: [upload.isOpen.key, tokenKey],
-  };
-  return { batch, result: infoOf(key, object) };
+  });
+  return { batch, result: infoOf(key, object, plan.versionId) };
 }
 
 function orderRefusal(parts: CompleteRequest["parts"]): Refusal | undefined {

@@ -8,6 +8,7 @@ import type {
   ObjectHeaders,
   ObjectTags,
   StoredChecksum,
+  Versioning,
 } from "#workloads/core/s3/layout/entries.ts";
 
 /** Input past one of these limits is refused. */
@@ -32,6 +33,9 @@ export interface Refusal {
   readonly refused:
     | "NoSuchBucket"
     | "NoSuchKey"
+    | "NoSuchVersion"
+    | "MethodNotAllowed"
+    | "AccessDenied"
     | "NoSuchUpload"
     | "PreconditionFailed"
     | "InvalidArgument"
@@ -78,6 +82,10 @@ export interface Bucket {
   readonly id: string;
   readonly createdMs: number;
   readonly settings: BucketSettings;
+  /** It may be outdated. A write then follows the state that the bucket has at its commit. */
+  readonly versioning?: Versioning | undefined;
+  /** Set by the front for a caller whose writes are refused if they would destroy a version. */
+  readonly protectVersions?: boolean | undefined;
 }
 
 /** The digests that the front computes from a body. The store compares ETags as text. */
@@ -118,10 +126,35 @@ export interface PutOptions {
 /** One version of an object. */
 export interface ObjectInfo extends Digests {
   readonly key: string;
+  /** Absent in a plain listing, and for an object from before versioning. */
+  readonly versionId?: string | undefined;
   readonly sizeBytes: number;
   readonly modifiedMs: number;
   readonly headers: ObjectHeaders;
   readonly tags?: ObjectTags | undefined;
+}
+
+/** An object or a delete marker in a listing of versions. */
+export interface VersionInfo {
+  readonly key: string;
+  readonly versionId: string;
+  readonly isLatest: boolean;
+  readonly modifiedMs: number;
+  /** Absent for a delete marker. */
+  readonly object?: ObjectInfo | undefined;
+}
+
+/** What a delete names. With `versionId` it removes that version for good. */
+export interface Deletion {
+  readonly key: string;
+  readonly versionId?: string | undefined;
+  readonly ifMatch?: string | undefined;
+}
+
+/** The delete marker that a delete has added, or the version that it has removed. */
+export interface Deleted {
+  readonly versionId: string;
+  readonly isMarker: boolean;
 }
 
 /** A version that can be read. It holds no resources. */
@@ -151,9 +184,15 @@ export interface Listing<Item> {
   readonly prefixes: readonly string[];
   /**
    * The position of the next page, if there is one: the last key or prefix, and the id if that is
-   * an upload.
+   * an upload or a version.
    */
-  readonly next?: { readonly after: string; readonly uploadId?: string | undefined } | undefined;
+  readonly next?:
+    | {
+        readonly after: string;
+        readonly uploadId?: string | undefined;
+        readonly versionId?: string | undefined;
+      }
+    | undefined;
 }
 
 /** Identifies a multipart upload. */
@@ -207,12 +246,14 @@ export interface ObjectStore {
 
   /** Resolves when the chunks are durable and the index has committed. */
   put(bucket: Bucket, key: string, body: Body, options: PutOptions): Promise<ObjectInfo | Refusal>;
-  /** The current version, for GET, HEAD and the source of a copy. */
-  open(bucket: Bucket, key: string): Promise<OpenObject | undefined>;
+  /** The current object or the one with this id, for GET, HEAD and the source of a copy. */
+  open(bucket: Bucket, key: string, versionId?: string): Promise<OpenObject | undefined>;
+  /** The delete marker that is current or has this id, which explains why `open` found nothing. */
+  findMarker(bucket: Bucket, key: string, versionId?: string): Promise<VersionInfo | undefined>;
   /**
    * A copy onto itself: new headers and a new time, the same bytes. If `source` has been replaced
    * or deleted meanwhile, the copy counts as having happened just before that. Without `tags`, the
-   * object keeps its own.
+   * object keeps its own. Throws UNAVAILABLE if the bucket has versioning, which needs a `put`.
    */
   replaceHeaders(
     bucket: Bucket,
@@ -221,15 +262,37 @@ export interface ObjectStore {
     conditions?: WriteConditions,
     tags?: ObjectTags,
   ): Promise<ObjectInfo | Refusal>;
-  /** Replaces the tags of the current version, and keeps its time. */
-  replaceTags(bucket: Bucket, key: string, tags: ObjectTags): Promise<Refusal | undefined>;
-  /** Deleting an absent key succeeds, also with `ifMatch`. It works in a full store. */
-  delete(bucket: Bucket, key: string, conditions?: WriteConditions): Promise<Refusal | undefined>;
+  /** Replaces the tags of the current object or of the one with this id, and keeps its time. */
+  replaceTags(
+    bucket: Bucket,
+    key: string,
+    tags: ObjectTags,
+    versionId?: string,
+  ): Promise<ObjectInfo | Refusal>;
+  /**
+   * Deleting an absent key or version succeeds, also with `ifMatch`. It works on full disks. A full
+   * index refuses a delete that adds a marker or makes another version current.
+   */
+  delete(
+    bucket: Bucket,
+    key: string,
+    conditions?: WriteConditions,
+    versionId?: string,
+  ): Promise<Deleted | Refusal | undefined>;
   /** One result for each key, in order. The keys are not deleted at one instant. */
   deleteMany(
     bucket: Bucket,
-    keys: readonly { readonly key: string; readonly ifMatch?: string | undefined }[],
-  ): Promise<readonly (Refusal | undefined)[]>;
+    keys: readonly Deletion[],
+  ): Promise<readonly (Deleted | Refusal | undefined)[]>;
+  /**
+   * Lists versions by key, then newest first. With `afterVersionId`, older versions of the key
+   * `after` are included. The pages contain once every version that existed throughout.
+   */
+  listVersions(
+    bucket: Bucket,
+    request: ListRequest,
+    afterVersionId?: string,
+  ): Promise<Listing<VersionInfo>>;
   /** Lists objects. The pages contain once every key that existed throughout the listing. */
   list(bucket: Bucket, request: ListRequest): Promise<Listing<ObjectInfo>>;
 

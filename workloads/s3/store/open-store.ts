@@ -7,7 +7,7 @@ import { SEGMENT_NAME, type Segments } from "../segments/port.ts";
 import { StoreAdmin } from "./admin.ts";
 import { Committer } from "./committer.ts";
 import { type Context, logged, STORE_TUNING, type StoreTuning, translated } from "./context.ts";
-import { listObjects, listUploads } from "./listing.ts";
+import { listObjects, listUploads, listVersions } from "./listing.ts";
 import {
   abortUpload,
   completeUpload,
@@ -20,7 +20,7 @@ import type { ObjectStore } from "./object-store.ts";
 import type { Placements } from "./placement.ts";
 import { Pool } from "./pool.ts";
 import { Quotas } from "./quotas.ts";
-import { createPartCache, openObject } from "./reads.ts";
+import { createPartCache, findMarker, openObject } from "./reads.ts";
 import type { Writing } from "./transaction.ts";
 import { deleteObject, deleteObjects, putObject, replaceHeaders, replaceTags } from "./writes.ts";
 
@@ -62,7 +62,8 @@ export function openStore(options: StoreOptions): Store {
   const pool = new Pool(context);
   const committer = new Committer(context, pool.presence);
   const admin = new StoreAdmin(context, committer, pool);
-  const writing = { context, committer, placements: pool, quotas: new Quotas(context) };
+  const quotas = new Quotas(context);
+  const writing: Writing = { context, committer, placements: pool, quotas, turns: new Map() };
   return {
     objects: objectStoreOf(writing, admin),
     placements: pool,
@@ -84,15 +85,18 @@ function objectStoreOf(writing: Writing, { keys, buckets }: StoreAdmin): ObjectS
     getBucket: async (name) => {
       const entry = await translated(buckets.get(name));
       if (entry === undefined) return undefined;
-      return { name, id: entry.id, createdMs: entry.createdMs, settings: entry.settings };
+      const { id, createdMs, settings, versioning } = entry;
+      return { name, id, createdMs, settings, versioning };
     },
     put: (...given) => translated(putObject(writing, ...given)),
     open: (...given) => translated(openObject(context, parts, ...given)),
+    findMarker: (...given) => translated(findMarker(context, ...given)),
     replaceHeaders: (...given) => translated(replaceHeaders(writing, ...given)),
     replaceTags: (...given) => translated(replaceTags(writing, ...given)),
     delete: (...given) => translated(deleteObject(writing, ...given)),
     deleteMany: (...given) => translated(deleteObjects(writing, ...given)),
     list: (...given) => translated(listObjects(index, ...given)),
+    listVersions: (...given) => translated(listVersions(index, ...given)),
     createUpload: (...given) => translated(createUpload(writing, ...given)),
     getUpload: async (...given) => (await translated(readUpload(context, ...given)))?.info,
     putPart: (...given) => translated(putPart(writing, ...given)),

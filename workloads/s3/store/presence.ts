@@ -1,4 +1,10 @@
-import { GATEWAY, gatewayKey, receiptKey, STORE_KEY } from "#workloads/core/s3/layout/entries.ts";
+import {
+  GATEWAY,
+  gatewayKey,
+  LAYOUT_VERSION,
+  receiptKey,
+  STORE_KEY,
+} from "#workloads/core/s3/layout/entries.ts";
 
 import type { IndexCondition, IndexEntry, IndexOutcome } from "../index/port.ts";
 import { type Context, contended, randomHex, readMarker } from "./context.ts";
@@ -100,6 +106,7 @@ export class Presence {
         short: this.#holder.isShort(),
         writeProblem: this.#holder.writeProblem(),
         passphraseChange: this.#context.segments.keys?.changeId,
+        format: LAYOUT_VERSION,
       };
       const own = [
         { key: STORE_KEY, equals: marker },

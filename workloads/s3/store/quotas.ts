@@ -7,6 +7,8 @@ import {
   uploadPrefix,
   USAGE,
   usageKey,
+  VERSION,
+  versionPrefix,
 } from "#workloads/core/s3/layout/entries.ts";
 
 import type { Context } from "./context.ts";
@@ -69,7 +71,7 @@ export class Quotas {
     const ageMs = clock.monotonicMs() - tally.refreshedMs;
     const isDoubtful = tally.mayHaveShrunk || ageMs >= tuning.lookupTtlMs;
     if (ageMs >= REFRESH_MS || (isDoubtful && used() + bytes > quotaBytes)) {
-      tally.refreshing ??= this.#refresh(bucket.id, tally).finally(() => {
+      tally.refreshing ??= this.#refresh(bucket, tally).finally(() => {
         tally.refreshing = undefined;
       });
       await tally.refreshing;
@@ -113,21 +115,21 @@ export class Quotas {
     return tally;
   }
 
-  async #refresh(bucketId: string, tally: Tally): Promise<void> {
+  async #refresh(bucket: Bucket, tally: Tally): Promise<void> {
     const { index, clock, tuning } = this.#context;
     const mark = { atMs: clock.nowMs(), writtenBytes: tally.writtenBytes };
     if (tally.marks.push(mark) > MARKS_MAX) tally.marks.splice(1, 1);
     tally.mayHaveShrunk = false;
-    const value = await index.get(usageKey(bucketId));
+    const value = await index.get(usageKey(bucket.id));
     const usage = value === undefined ? undefined : USAGE.decode(value);
     if (usage !== undefined && usage.scannedMs > tally.countedMs) {
       const before = tally.marks.findLast(({ atMs }) => atMs <= usage.scannedMs);
       tally.countedBytes = usage.bytes + usage.uploadBytes;
       tally.countedMs = usage.scannedMs;
       tally.includedBytes = before?.writtenBytes ?? tally.includedBytes;
-      tally.isLarge = usage.objects > tuning.recountEntries;
+      tally.isLarge = usage.objects + (usage.noncurrent?.objects ?? 0) > tuning.recountEntries;
     }
-    const bytes = tally.isLarge ? undefined : await this.#count(bucketId);
+    const bytes = tally.isLarge ? undefined : await this.#count(bucket);
     tally.isLarge = bytes === undefined;
     tally.refreshedMs = clock.monotonicMs();
     if (bytes === undefined) return;
@@ -135,13 +137,20 @@ export class Quotas {
     tally.includedBytes = mark.writtenBytes;
   }
 
-  /** The bytes of objects and open uploads, or undefined if the bucket has too many entries. */
-  async #count(bucketId: string): Promise<number | undefined> {
+  /** The bytes of all versions and open uploads, or undefined if the bucket has too many entries. */
+  async #count({ id: bucketId, versioning }: Bucket): Promise<number | undefined> {
     const { index, tuning } = this.#context;
     let [bytes, left] = [0, tuning.recountEntries];
+    let hasVersions = versioning !== undefined;
     for await (const { value } of scanAll(index, objectPrefix(bucketId))) {
       if ((left -= 1) < 0) return undefined;
-      bytes += OBJECT.decode(value).sizeBytes;
+      const { slot, sizeBytes } = OBJECT.decode(value);
+      if (slot === undefined) bytes += sizeBytes;
+      else hasVersions = true;
+    }
+    for await (const { value } of hasVersions ? scanAll(index, versionPrefix(bucketId)) : []) {
+      if ((left -= 1) < 0) return undefined;
+      bytes += VERSION.decode(value).object?.sizeBytes ?? 0;
     }
     for await (const { key } of scanAll(index, uploadPrefix(bucketId))) {
       if ((left -= UPLOAD_WEIGHT) < 0) return undefined;

@@ -5,19 +5,27 @@ import { LRUCache } from "lru-cache";
 import { assert } from "#api/base/index.ts";
 import {
   type Chunk,
-  OBJECT,
   type ObjectEntry,
-  objectKey,
+  oldestSlot,
   PART,
   partKey,
   type PartRun,
   uploadTokenKey,
+  type VersionEntry,
+  versionIdOf,
 } from "#workloads/core/s3/layout/entries.ts";
 
 import { type ChunkRange, SegmentError } from "../segments/port.ts";
 import { awaitedLater, type Context, failureOf } from "./context.ts";
-import { type Bucket, type ObjectInfo, type OpenObject, StoreError } from "./object-store.ts";
-import { keyRefusal } from "./refusals.ts";
+import {
+  type Bucket,
+  type ObjectInfo,
+  type OpenObject,
+  StoreError,
+  type VersionInfo,
+} from "./object-store.ts";
+import { keyRefusal, versionIdRefusal } from "./refusals.ts";
+import { findVersion, type Found, readBelow, readSlot } from "./versions.ts";
 
 /** The chunks of one entry. */
 interface ChunkList {
@@ -36,7 +44,7 @@ interface PartSource {
   readonly runs: readonly PartRun[];
   readonly version: string;
   readonly modifiedMs: number;
-  /** Whether the key still holds the opened version. */
+  /** Whether the opened version still exists. */
   readonly isCurrent: () => Promise<boolean>;
 }
 
@@ -61,19 +69,47 @@ export function createPartCache(): PartCache {
 }
 
 /** The metadata of an object for the HTTP front. */
-export function infoOf(key: string, object: ObjectEntry): ObjectInfo {
+export function infoOf(key: string, object: ObjectEntry, versionId?: string): ObjectInfo {
   const { sizeBytes, modifiedMs, etag, checksum, headers, tags } = object;
-  return { key, sizeBytes, modifiedMs, etag, checksum, headers, tags };
+  return { key, versionId, sizeBytes, modifiedMs, etag, checksum, headers, tags };
 }
 
-/** The current entry of a valid key. */
-export async function readObject(
+/** The metadata of the version in a slot. */
+export function versionInfoOf(key: string, slot: string, version: VersionEntry): VersionInfo {
+  const { modifiedMs, replacedMs, object } = version;
+  const [versionId, isLatest] = [versionIdOf(slot, version), replacedMs === undefined];
+  return { key, versionId, isLatest, modifiedMs, object: object && infoOf(key, object, versionId) };
+}
+
+/** See `ObjectInfo.versionId`. */
+export function idOf({ slot, version }: Found): string | undefined {
+  return slot === undefined ? undefined : versionIdOf(slot, version);
+}
+
+/** Like `findVersion`, for any key and id that a client may send. */
+export async function readVersion(
   { index }: Context,
   bucket: Bucket,
   key: string,
-): Promise<ObjectEntry | undefined> {
-  const value = await index.get(objectKey(bucket.id, key));
-  return value === undefined ? undefined : OBJECT.decode(value);
+  versionId?: string,
+): Promise<Found | undefined> {
+  if ((keyRefusal(key) ?? versionIdRefusal(versionId)) !== undefined) return undefined;
+  return findVersion(index, { bucketId: bucket.id, key }, versionId);
+}
+
+/** See `ObjectStore.findMarker`. */
+export async function findMarker(
+  context: Context,
+  bucket: Bucket,
+  key: string,
+  versionId?: string,
+): Promise<VersionInfo | undefined> {
+  if (bucket.versioning === undefined || keyRefusal(key) !== undefined) return undefined;
+  const found = await (versionId === undefined
+    ? readBelow(context.index, { bucketId: bucket.id, key })
+    : readVersion(context, bucket, key, versionId));
+  if (found?.slot === undefined || found.version.object !== undefined) return undefined;
+  return versionInfoOf(key, found.slot, found.version);
 }
 
 /** See `ObjectStore.open`. */
@@ -82,19 +118,26 @@ export async function openObject(
   cache: PartCache,
   bucket: Bucket,
   key: string,
+  versionId?: string,
 ): Promise<OpenObject | undefined> {
-  const object = keyRefusal(key) === undefined ? await readObject(context, bucket, key) : undefined;
-  if (object === undefined) return undefined;
+  const found = await readVersion(context, bucket, key, versionId);
+  const object = found?.version.object;
+  if (found === undefined || object === undefined) return undefined;
   const { version, content, sizeBytes, modifiedMs } = object;
-  const isCurrent = async (): Promise<boolean> =>
-    (await readObject(context, bucket, key))?.version === version;
+  const reread = async (): Promise<ObjectEntry | undefined> => {
+    const current = found.slot === undefined ? await readVersion(context, bucket, key) : undefined;
+    if (current?.version.object?.version === version) return current.version.object;
+    const slot = found.slot ?? oldestSlot(object);
+    return (await readSlot(context.index, { bucketId: bucket.id, key }, slot))?.version.object;
+  };
+  const isCurrent = async (): Promise<boolean> => (await reread()) !== undefined;
   const reload = async (): Promise<readonly Chunk[]> => {
-    const current = await readObject(context, bucket, key);
-    if (current?.version !== version || current.content.kind !== "chunks") throw gone();
+    const current = await reread();
+    if (current?.content.kind !== "chunks") throw gone();
     return current.content.chunks;
   };
   return {
-    info: infoOf(key, object),
+    info: infoOf(key, object, idOf(found)),
     version,
     parts: () =>
       content.kind === "parts" && content.multipart ? [...partsOf(content.runs)] : undefined,

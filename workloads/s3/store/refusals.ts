@@ -1,7 +1,7 @@
 // The checks of a request that need no I/O, and the refusals that several operations share.
-import type { ObjectHeaders } from "#workloads/core/s3/layout/entries.ts";
+import { isVersionId, type ObjectHeaders } from "#workloads/core/s3/layout/entries.ts";
 
-import { type Refusal, STORE_LIMITS, type WriteConditions } from "./object-store.ts";
+import { type Bucket, type Refusal, STORE_LIMITS, type WriteConditions } from "./object-store.ts";
 
 /** The refusal if the bucket was deleted during the request. */
 export const NO_BUCKET: Refusal = {
@@ -14,6 +14,20 @@ export const NO_UPLOAD: Refusal = {
   refused: "NoSuchUpload",
   message: "uploadId names no open upload of this key; it may have been completed or aborted",
 };
+
+/** The refusal of a write that would destroy a version, if the caller may not do that. */
+export function protectionRefusal(bucket: Bucket, action: string): Refusal | undefined {
+  if (bucket.versioning === undefined || bucket.protectVersions !== true) return undefined;
+  const message = `the S3Key has spec.protectVersions, so it may not ${action}`;
+  return { refused: "AccessDenied", message };
+}
+
+/** Returns a refusal if no version can have this id. */
+export function versionIdRefusal(versionId: string | undefined): Refusal | undefined {
+  if (versionId === undefined || isVersionId(versionId)) return undefined;
+  const message = "the version id is not one of this store; ListObjectVersions shows the ids";
+  return { refused: "InvalidArgument", message };
+}
 
 /** The refusal of a body that exceeds the size limit of one request. */
 export const TOO_LARGE: Refusal = {

@@ -10,6 +10,7 @@ import {
   PART,
   partWithChunks,
   PREFIX,
+  VERSION,
 } from "#workloads/core/s3/layout/entries.ts";
 
 import type { IndexBatch, IndexEntry } from "../index/port.ts";
@@ -76,7 +77,7 @@ class Round {
   }
 
   async run(): Promise<void> {
-    for (const prefix of [PREFIX.object, PREFIX.part]) {
+    for (const prefix of [PREFIX.object, PREFIX.version, PREFIX.part]) {
       for await (const page of this.#term.pages(prefix)) {
         for (const entry of page) this.#collect(entry);
         await this.#boundMemory();
@@ -202,11 +203,20 @@ function costOf(key: string): number {
 
 function chunksOf({ key, value }: IndexEntry): readonly Chunk[] {
   if (key.startsWith(PREFIX.part)) return PART.decode(value).chunks;
-  const { content } = OBJECT.decode(value);
-  return content.kind === "chunks" ? content.chunks : [];
+  const object = key.startsWith(PREFIX.version)
+    ? VERSION.decode(value).object
+    : OBJECT.decode(value);
+  return object?.content.kind === "chunks" ? object.content.chunks : [];
 }
 
 function encodeWith({ key, value }: IndexEntry, chunks: readonly Chunk[]): Uint8Array {
+  if (key.startsWith(PREFIX.version)) {
+    const version = VERSION.decode(value);
+    return VERSION.encode({
+      ...version,
+      object: version.object && objectWithChunks(version.object, chunks),
+    });
+  }
   return key.startsWith(PREFIX.part)
     ? PART.encode(partWithChunks(PART.decode(value), chunks))
     : OBJECT.encode(objectWithChunks(OBJECT.decode(value), chunks));

@@ -1,33 +1,47 @@
-// One pass over uploads, objects and parts. It removes garbage, and counts the rest by bucket and
-// by segment, so its memory is one page plus a few numbers for each of those.
+// One pass over uploads, objects, versions and parts. It removes garbage, and counts the rest by
+// bucket and by segment, so its memory is one page plus a few numbers for each of those.
 //
-// The pass is no snapshot, but it misses no reference to a segment that was sealed before it began:
-// such a reference cannot appear under a key that does not have it already, so one that exists at
-// the end has existed under the same key throughout. An entry is left out of the counts only after
-// the index has confirmed its removal.
+// The pass is no snapshot, but it misses no reference to a segment that was sealed before it began.
+// Such a reference appears under a new key in one case only: an object from before versioning moves
+// to the versions, which are read later, and never moves again. So a reference that exists at the
+// end was either under its key when the pass read that, or among the objects while it read those.
+// An entry is left out of the counts only after the index has confirmed its removal.
 import {
   BUCKET,
+  type BucketEntry,
   type Chunk,
-  LIVE,
   liveBucketKey,
+  liveValue,
   needsPart,
   OBJECT,
+  type ObjectEntry,
   objectKey,
   parseObjectKey,
   parsePartKey,
   parseUploadKey,
+  parseVersionKey,
   PART,
+  PART_OWNER,
   type PartEntry,
+  partOwnerKey,
   PREFIX,
   UPLOAD,
   uploadKey,
   uploadTokenKey,
   USAGE,
   usageKey,
+  VERSION,
+  versionKey,
 } from "#workloads/core/s3/layout/entries.ts";
 
-import type { IndexBatch, IndexCondition, IndexEntry } from "../index/port.ts";
+import {
+  type IndexBatch,
+  type IndexCondition,
+  type IndexEntry,
+  joinBatches,
+} from "../index/port.ts";
 import { CHUNK_ALIGNMENT_BYTES } from "../segments/port.ts";
+import { keysOfVersion, planAddition, planRemoval } from "../store/versions.ts";
 import { mapBounded } from "./bounded.ts";
 import type { Term } from "./election.ts";
 import { DAY_MS, type SweeperContext } from "./options.ts";
@@ -46,12 +60,12 @@ interface Usage {
   objects: number;
   bytes: number;
   uploadBytes: number;
+  noncurrent?: { objects: number; bytes: number };
 }
 
 /** A bucket's settings, which are valid while the condition `unchanged` holds. */
-interface ScannedBucket {
+interface ScannedBucket extends BucketEntry {
   readonly unchanged: IndexCondition;
-  readonly expiryDays: number | undefined;
 }
 
 /** The decision about some entries: `count` runs unless `removal` is committed. */
@@ -88,14 +102,22 @@ class Scan {
 
   async run(): Promise<ScanResult> {
     for (const { key, value } of await this.#term.all(PREFIX.bucket)) {
-      const { id, settings } = BUCKET.decode(value);
-      this.#buckets.set(id, { unchanged: { key, equals: value }, expiryDays: settings.expiryDays });
-      this.#usageOf(id);
+      const bucket = BUCKET.decode(value);
+      this.#buckets.set(bucket.id, { ...bucket, unchanged: { key, equals: value } });
+      this.#usageOf(bucket.id);
     }
     const entries =
       (await this.#pass(PREFIX.upload, (page) => page.map((one) => this.#judgeUpload(one)))) +
-      (await this.#pass(PREFIX.object, (page) => page.map((one) => this.#judgeObject(one)))) +
+      (await this.#pass(PREFIX.object, (page) =>
+        mapBounded(page, (one) => this.#judgeObject(one)),
+      )) +
+      (await this.#pass(PREFIX.version, (page) =>
+        mapBounded([...page.entries()], ([at, one]) => this.#judgeVersion(one, page[at + 1])),
+      )) +
       (await this.#pass(PREFIX.part, (page) => this.#judgeParts(page)));
+    await this.#pass(PREFIX.stack, (page) =>
+      page.map(({ key }) => ({ removal: this.#ifDeleted(parseObjectKey(key).bucketId, [key]) })),
+    );
     await this.#pass(PREFIX.usage, (page) =>
       page.map(({ key }) => ({ removal: this.#ifDeleted(key.slice(PREFIX.usage.length), [key]) })),
     );
@@ -117,7 +139,14 @@ class Scan {
       entries += page.length;
       const verdicts = await judge(page);
       const removals = verdicts.flatMap(({ removal }) => removal ?? []);
-      const removed = await commitProposals(this.#term, removals);
+      // A full index refuses a whole batch that sets an entry, so delete markers go separately.
+      const { plain = [], marking = [] } = Object.groupBy(removals, ({ set }) =>
+        set.length === 0 ? "plain" : "marking",
+      );
+      const removed = new Set([
+        ...(await commitProposals(this.#term, plain)),
+        ...(await commitProposals(this.#term, marking)),
+      ]);
       for (const { removal, count } of verdicts) {
         if (removal === undefined || !removed.has(removal)) count?.();
       }
@@ -144,21 +173,63 @@ class Scan {
     return { removal: { conditions: [{ key, equals: value }], set: [], remove } };
   }
 
-  #judgeObject({ key, value }: IndexEntry): Verdict {
-    const { bucketId } = parseObjectKey(key);
-    const { modifiedMs, sizeBytes, content } = OBJECT.decode(value);
+  /** With versioning, an object expires as if a client had deleted it. */
+  async #judgeObject({ key, value }: IndexEntry): Promise<Verdict> {
+    const place = parseObjectKey(key);
+    const object = OBJECT.decode(value);
     const count = (): void => {
-      const usage = this.#usageOf(bucketId);
-      usage.objects += 1;
-      usage.bytes += sizeBytes;
-      if (content.kind === "chunks") this.#countChunks(content.chunks);
+      this.#usageOf(place.bucketId).objects += 1;
+      if (object.slot === undefined) this.#countObject(place.bucketId, object);
+    };
+    const bucket = this.#buckets.get(place.bucketId);
+    if (bucket === undefined) return { removal: this.#ifDeleted(place.bucketId, [key]), count };
+    const { settings, versioning, unchanged } = bucket;
+    if (!this.#isOlder(object.modifiedMs, settings.expiryDays))
+      return { removal: undefined, count };
+    const conditions = [unchanged, { key, equals: value }];
+    if (versioning === undefined) return { removal: { conditions, set: [], remove: [key] }, count };
+    const { batch } = await planAddition(this.#context, place, versioning, undefined);
+    return { removal: joinBatches(batch, { conditions }), count };
+  }
+
+  /** `next` is the following entry of the page. It spares most delete markers a read. */
+  async #judgeVersion(entry: IndexEntry, next: IndexEntry | undefined): Promise<Verdict> {
+    const { bucketId, key, slot } = parseVersionKey(entry.key);
+    const version = VERSION.decode(entry.value);
+    const { object, modifiedMs, replacedMs } = version;
+    const isCurrentObject = object !== undefined && replacedMs === undefined;
+    const count = (): void => {
+      if (object !== undefined) this.#countObject(bucketId, object);
+      if (isCurrentObject) return;
+      const noncurrent = (this.#usageOf(bucketId).noncurrent ??= { objects: 0, bytes: 0 });
+      noncurrent.objects += 1;
+      noncurrent.bytes += object?.sizeBytes ?? 0;
     };
     const bucket = this.#buckets.get(bucketId);
-    if (bucket === undefined) return { removal: this.#ifDeleted(bucketId, [key]), count };
-    const isExpired = this.#startedMs - modifiedMs >= (bucket.expiryDays ?? Infinity) * DAY_MS;
-    if (!isExpired) return { removal: undefined, count };
-    const conditions = [bucket.unchanged, { key, equals: value }];
-    return { removal: { conditions, set: [], remove: [key] }, count };
+    if (bucket === undefined) {
+      return { removal: this.#ifDeleted(bucketId, keysOfVersion(entry.key, version)), count };
+    }
+    const hidesVersions =
+      replacedMs === undefined && next?.key.startsWith(versionKey(bucketId, key, "")) === true;
+    const isOld = this.#isOlder(replacedMs ?? modifiedMs, bucket.settings.noncurrentExpiryDays);
+    if (!isOld || isCurrentObject || hidesVersions) return { removal: undefined, count };
+    const plan = await planRemoval(
+      this.#context.index,
+      { bucketId, key },
+      { slot, version, entry },
+    );
+    // A plan that sets entries would make the version below a marker current.
+    if (plan.set.length > 0) return { removal: undefined, count };
+    return { removal: joinBatches(plan, { conditions: [bucket.unchanged] }), count };
+  }
+
+  #isOlder(sinceMs: number, days = Infinity): boolean {
+    return this.#startedMs - sinceMs >= days * DAY_MS;
+  }
+
+  #countObject(bucketId: string, { sizeBytes, content }: ObjectEntry): void {
+    this.#usageOf(bucketId).bytes += sizeBytes;
+    if (content.kind === "chunks") this.#countChunks(content.chunks);
   }
 
   async #judgeParts(page: readonly IndexEntry[]): Promise<readonly Verdict[]> {
@@ -183,9 +254,7 @@ class Scan {
     const counting = (parts: readonly ScannedPart[]) => (): void => {
       for (const { part } of parts) this.#countChunks(part.chunks);
     };
-    const owner = objectKey(bucketId, key);
-    const value = await index.get(owner);
-    const object = value === undefined ? undefined : OBJECT.decode(value);
+    const { object, unchanged } = await this.#readOwner(first);
     const { needed = [], others = [] } = Object.groupBy(set, ({ number }) =>
       object !== undefined && needsPart(object, uploadId, number) ? "needed" : "others",
     );
@@ -196,12 +265,33 @@ class Scan {
       for (const { part } of others) this.#usageOf(bucketId).uploadBytes += part.sizeBytes;
       return [{ removal: undefined, count: counting(set) }];
     }
-    const conditions = [
-      { key: upload, equals: undefined },
-      { key: owner, equals: value },
-    ];
+    const conditions = [{ key: upload, equals: undefined }, ...unchanged];
     const removal = { conditions, set: [], remove: others.map((one) => one.key) };
     return [kept, { removal, count: counting(others) }];
+  }
+
+  /**
+   * The only object that may need a part, and the conditions that keep it so. They also fail if the
+   * bucket has got versions since the pass began.
+   */
+  async #readOwner({
+    uploadId,
+    part: { bucketId, key },
+  }: ScannedPart): Promise<{ object: ObjectEntry | undefined; unchanged: IndexCondition[] }> {
+    const { index } = this.#context;
+    const hasVersions = this.#buckets.get(bucketId)?.versioning !== undefined;
+    const slot = hasVersions ? await index.get(partOwnerKey(uploadId)) : undefined;
+    const owner = slot
+      ? versionKey(bucketId, key, PART_OWNER.decode(slot))
+      : objectKey(bucketId, key);
+    const equals = await index.get(owner);
+    return {
+      object: equals && (slot ? VERSION.decode(equals).object : OBJECT.decode(equals)),
+      unchanged: [
+        { key: partOwnerKey(uploadId), equals: slot },
+        { key: owner, equals },
+      ],
+    };
   }
 
   /** Removes the receipts of gateways without a heartbeat. Removing a receipt is always safe. */
@@ -217,9 +307,11 @@ class Scan {
 
   async #recordUsage(): Promise<void> {
     const scannedMs = this.#startedMs;
-    const records = [...this.#usage].map(([id, { objects, bytes, uploadBytes }]) => ({
-      conditions: [{ key: liveBucketKey(id), equals: LIVE }],
-      set: [{ key: usageKey(id), value: USAGE.encode({ objects, bytes, uploadBytes, scannedMs }) }],
+    const records = [...this.#usage].map(([id, usage]) => ({
+      conditions: [
+        { key: liveBucketKey(id), equals: liveValue(this.#buckets.get(id)?.versioning) },
+      ],
+      set: [{ key: usageKey(id), value: USAGE.encode({ ...usage, scannedMs }) }],
       remove: [],
     }));
     await commitProposals(this.#term, records);

@@ -13,7 +13,11 @@ import {
   parsePartKey,
   PART,
   partPrefix,
+  parseVersionKey,
   PREFIX,
+  VERSION,
+  versionIdOf,
+  versionPrefix,
 } from "#workloads/core/s3/layout/entries.ts";
 
 import { scanAll } from "../store/scan.ts";
@@ -65,8 +69,8 @@ export class Scrubber {
     const check = new ChunkCheck(segments, listed);
     const writer = new DamageWriter(index, this.#term, clock.nowMs());
     for (const { key, value } of isSound ? [] : await this.#term.all(PREFIX.bucket)) {
-      const { id } = BUCKET.decode(value);
-      const objects = await writer.write(id, this.#damagedIn(id, check));
+      const { id, versioning } = BUCKET.decode(value);
+      const objects = await writer.write(id, this.#damagedIn(id, versioning !== undefined, check));
       const bucket = key.slice(PREFIX.bucket.length);
       if (objects > 0) log.warn("objects cannot be read", { bucket, objects });
     }
@@ -74,11 +78,23 @@ export class Scrubber {
     if (check.isConclusive) this.#scrubbed = state;
   }
 
-  async *#damagedIn(bucketId: string, check: ChunkCheck): AsyncGenerator<S3DamagedObject> {
+  async *#damagedIn(
+    bucketId: string,
+    hasVersions: boolean,
+    check: ChunkCheck,
+  ): AsyncGenerator<S3DamagedObject> {
     for await (const page of this.#term.pages(objectPrefix(bucketId))) {
       const found = await mapBounded(page, async ({ key, value }) => {
         const cause = await this.#causeOf(OBJECT.decode(value), check);
         return cause === undefined ? [] : [{ key: parseObjectKey(key).key, cause }];
+      });
+      yield* found.flat();
+    }
+    for await (const page of hasVersions ? this.#term.pages(versionPrefix(bucketId)) : []) {
+      const found = await mapBounded(page, async (entry) => {
+        const [{ key, slot }, version] = [parseVersionKey(entry.key), VERSION.decode(entry.value)];
+        const cause = version.object && (await this.#causeOf(version.object, check));
+        return cause === undefined ? [] : [{ key, versionId: versionIdOf(slot, version), cause }];
       });
       yield* found.flat();
     }

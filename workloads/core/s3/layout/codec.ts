@@ -1,8 +1,13 @@
 // Every value of the index is one byte with the format's version, followed by JSON in UTF-8.
 import { PlatformError, utf8Decode, utf8Encode } from "#api/base/index.ts";
 
-/** The version that this release writes, and the newest that it reads. */
-export const LAYOUT_VERSION = 1;
+/**
+ * The format of the entries that a release without versioning must not touch. An index has none
+ * until a bucket asks for versioning; all other entries have format 1.
+ */
+export const VERSIONS_FORMAT = 2;
+/** The newest format that this release reads. */
+export const LAYOUT_VERSION = VERSIONS_FORMAT;
 
 /** A value of the index was written by a newer release (NEWER_FORMAT) or is not ours (DAMAGED). */
 export class LayoutError extends PlatformError {
@@ -26,10 +31,11 @@ export function packedCodec<Entry, Packed>(
   kind: string,
   pack: (entry: Entry) => Packed,
   unpack: (packed: Packed) => Entry,
+  formatOf: (entry: Entry) => number = () => 1,
 ): Codec<Entry> {
-  const first = String.fromCharCode(LAYOUT_VERSION);
   return {
-    encode: (entry) => utf8Encode(first + JSON.stringify(pack(entry))),
+    encode: (entry) =>
+      utf8Encode(String.fromCharCode(formatOf(entry)) + JSON.stringify(pack(entry))),
     decode: (value) => {
       const version = value[0] ?? 0;
       if (version > LAYOUT_VERSION) {
@@ -47,7 +53,7 @@ export function packedCodec<Entry, Packed>(
 }
 
 /** A codec that stores the entry's fields under their names. */
-export function plainCodec<Entry>(kind: string): Codec<Entry> {
+export function plainCodec<Entry>(kind: string, formatOf?: (entry: Entry) => number): Codec<Entry> {
   const same = (entry: Entry): Entry => entry;
-  return packedCodec(kind, same, same);
+  return packedCodec(kind, same, same, formatOf);
 }

@@ -4,3 +4,4 @@ export * from "./keys.ts";
 export * from "./objects.ts";
 export * from "./records.ts";
 export * from "./segment-size.ts";
+export * from "./versions.ts";

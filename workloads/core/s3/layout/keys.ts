@@ -5,6 +5,7 @@
 export const PREFIX = {
   bucket: "b/",
   gateway: "g/",
+  stack: "h/",
   accessKey: "k/",
   liveBucket: "l/",
   usage: "n/",
@@ -14,6 +15,8 @@ export const PREFIX = {
   segment: "s/",
   uploadToken: "t/",
   upload: "u/",
+  version: "v/",
+  partOwner: "w/",
 } as const;
 
 /** The marker of an initialized index. */
@@ -44,8 +47,8 @@ const NAME_START = PREFIX.object.length + BUCKET_ID_LENGTH + 1;
 /** The index key of a bucket's settings. */
 export const bucketKey = (name: string): string => PREFIX.bucket + name;
 /**
- * The key of a marker that exists as long as the bucket does and never changes, so that commits can
- * be conditional on it.
+ * The key of a marker that exists as long as the bucket does and changes only with its versioning,
+ * so that commits can be conditional on it.
  */
 export const liveBucketKey = (bucketId: string): string => PREFIX.liveBucket + bucketId;
 /** The index key of a bucket's usage. */

@@ -2,7 +2,7 @@
 // stored as arrays without field names. Each entry names a segment only once, however many of its
 // chunks that segment holds.
 import { assert } from "#api/base/index.ts";
-import { type Codec, packedCodec } from "./codec.ts";
+import { type Codec, packedCodec, VERSIONS_FORMAT } from "./codec.ts";
 
 /**
  * A piece of an object's body and its location. It serves as the `ChunkPlace` of the segments'
@@ -69,6 +69,11 @@ export interface ObjectEntry {
   readonly headers: ObjectHeaders;
   readonly tags?: ObjectTags | undefined;
   readonly content: Content;
+  /**
+   * Set if the entry is only a summary for listings, without headers, tags and chunks. The object
+   * is then the version in this slot.
+   */
+  readonly slot?: string | undefined;
 }
 
 /** A part of an open upload or of an object. It names the key, so that its owner can be found. */
@@ -114,7 +119,8 @@ type PackedChunks = readonly [
 type PackedContent =
   | readonly ["c", PackedChunks]
   | readonly ["p", uploadId: string, multipart: boolean, runs: readonly PartRun[]];
-type PackedObject = readonly [
+/** The stored form of an object. */
+export type PackedObject = readonly [
   version: string,
   sizeBytes: number,
   modifiedMs: number,
@@ -122,6 +128,7 @@ type PackedObject = readonly [
   checksum: PackedChecksum,
   headers: PackedHeaders,
   content: PackedContent,
+  slot?: string,
 ];
 type PackedPart = readonly [
   bucketId: string,
@@ -134,20 +141,36 @@ type PackedPart = readonly [
 ];
 
 /** The codec of the value under `objectKey`. */
-export const OBJECT: Codec<ObjectEntry> = packedCodec<ObjectEntry, PackedObject>(
+export const OBJECT: Codec<ObjectEntry> = packedCodec(
   "object",
-  ({ version, sizeBytes, modifiedMs, etag, checksum, headers, tags, content }) => [
+  packObject,
+  unpackObject,
+  ({ slot }) => (slot === undefined ? 1 : VERSIONS_FORMAT),
+);
+
+/** Converts an object to its stored form. */
+export function packObject(object: ObjectEntry): PackedObject {
+  const { version, sizeBytes, modifiedMs, etag, checksum, headers, tags, content, slot } = object;
+  const packed: PackedContent =
+    content.kind === "chunks"
+      ? ["c", packChunks(content.chunks)]
+      : ["p", content.uploadId, content.multipart, content.runs];
+  const fields = [
     version,
     sizeBytes,
     modifiedMs,
     etag,
     packChecksum(checksum),
     packHeaders(headers, tags),
-    content.kind === "chunks"
-      ? ["c", packChunks(content.chunks)]
-      : ["p", content.uploadId, content.multipart, content.runs],
-  ],
-  ([version, sizeBytes, modifiedMs, etag, checksum, headers, content]) => ({
+    packed,
+  ] as const;
+  return slot === undefined ? fields : [...fields, slot];
+}
+
+/** The inverse of {@link packObject}. */
+export function unpackObject(packed: PackedObject): ObjectEntry {
+  const [version, sizeBytes, modifiedMs, etag, checksum, headers, content, slot] = packed;
+  return {
     version,
     sizeBytes,
     modifiedMs,
@@ -158,8 +181,9 @@ export const OBJECT: Codec<ObjectEntry> = packedCodec<ObjectEntry, PackedObject>
       content[0] === "c"
         ? { kind: "chunks", chunks: unpackChunks(content[1]) }
         : { kind: "parts", uploadId: content[1], multipart: content[2], runs: content[3] },
-  }),
-);
+    slot,
+  };
+}
 
 /** The codec of the value under `partKey`. */
 export const PART: Codec<PartEntry> = packedCodec<PartEntry, PackedPart>(

@@ -1,13 +1,18 @@
 // The entries that describe the store itself: marker, buckets, keys, segments and gateways. They
 // are few, so their fields are stored by name, and a new optional field needs no new version.
-import { type Codec, plainCodec } from "./codec.ts";
+import { type Codec, plainCodec, VERSIONS_FORMAT } from "./codec.ts";
 
-/** Marks an index as initialized. Only a recovery changes it. */
+/** Marks an index as initialized. Only a recovery and the first bucket with versioning change it. */
 export interface StoreEntry {
   readonly id: string;
   readonly createdMs: number;
   /** Makes the marker differ from that of the lost index, which fences the work begun there. */
   readonly recoveredMs?: number;
+  /**
+   * Set with the first bucket that has versioning, and never reset. The marker then has a format
+   * that ends the leases of older releases, and keeps them from taking new ones.
+   */
+  readonly hasVersions?: true;
 }
 
 /** A rule for cross-origin requests. The store does not interpret it. */
@@ -19,6 +24,9 @@ export interface StoredCorsRule {
   readonly maxAgeSeconds?: number;
 }
 
+/** Enabled: a write adds a version. Suspended: it replaces the null version, and keeps the others. */
+export type Versioning = "Enabled" | "Suspended";
+
 /** The settings that the owner of a bucket chooses. */
 export interface BucketSettings {
   /** The namespace that owns the name. */
@@ -27,16 +35,22 @@ export interface BucketSettings {
   readonly quotaBytes?: number;
   /** Objects are removed this many days after their last change. */
   readonly expiryDays?: number;
+  /** If it is absent, the bucket keeps the state that it has. */
+  readonly versioning?: Versioning;
+  /** Versions are removed this many days after they stopped being current, as are lone markers. */
+  readonly noncurrentExpiryDays?: number;
 }
 
 /**
- * A bucket. It is set and removed together with its `liveBucketKey`, whose value is {@link LIVE}.
+ * A bucket. It is set and removed together with its `liveBucketKey`, whose value is {@link liveValue}.
  * Objects, uploads, parts and usage of an id without that entry are garbage.
  */
 export interface BucketEntry {
   readonly id: string;
   readonly createdMs: number;
   readonly settings: BucketSettings;
+  /** The last `settings.versioning` that was given. A bucket never returns to having none. */
+  readonly versioning?: Versioning | undefined;
 }
 
 /** A key's access to one bucket. It does not apply to a later bucket of the same name. */
@@ -50,6 +64,8 @@ export interface StoredGrant {
 export interface AccessKeyEntry {
   readonly owner: string;
   readonly grants: readonly StoredGrant[];
+  /** Whether the key is denied everything that destroys a version. */
+  readonly protectVersions?: boolean;
 }
 
 /**
@@ -97,12 +113,17 @@ export interface GatewayEntry {
   readonly writeProblem?: string | undefined;
   /** The `spec.passphraseChange` with which the gateway was started. */
   readonly passphraseChange?: string | undefined;
+  /** The newest format that the gateway reads; absent if that is 1. */
+  readonly format?: number;
 }
 
 /** The usage of a bucket during the sweeper's last scan. */
 export interface UsageEntry {
+  /** The current objects, and the size of all versions. */
   readonly objects: number;
   readonly bytes: number;
+  /** The versions and delete markers besides the current objects, and their share of `bytes`. */
+  readonly noncurrent?: { readonly objects: number; readonly bytes: number } | undefined;
   /** The total size of the parts of the bucket's open uploads. */
   readonly uploadBytes: number;
   /** When the scan began. For the quota, a gateway adds the bytes that it has written since. */
@@ -110,9 +131,13 @@ export interface UsageEntry {
 }
 
 /** The codec of the value under `STORE_KEY`. */
-export const STORE: Codec<StoreEntry> = plainCodec("store");
+export const STORE: Codec<StoreEntry> = plainCodec("store", ({ hasVersions }) =>
+  hasVersions ? VERSIONS_FORMAT : 1,
+);
 /** The codec of the value under `bucketKey`. */
-export const BUCKET: Codec<BucketEntry> = plainCodec("bucket");
+export const BUCKET: Codec<BucketEntry> = plainCodec("bucket", ({ versioning }) =>
+  versioning === undefined ? 1 : VERSIONS_FORMAT,
+);
 /** The codec of the value under `accessKeyKey`. */
 export const ACCESS_KEY: Codec<AccessKeyEntry> = plainCodec("key");
 /** The codec of the value under `segmentKey`. */
@@ -125,8 +150,19 @@ export const GATEWAY: Codec<GatewayEntry> = plainCodec("gateway");
 export const USAGE: Codec<UsageEntry> = plainCodec("usage");
 /** The value under `uploadTokenKey` and of a receipt: random text. */
 export const TOKEN: Codec<string> = plainCodec("token");
-/** The value under `liveBucketKey`. */
+/** The value under `liveBucketKey` of a bucket without versioning. */
 export const LIVE: Uint8Array = TOKEN.encode("live");
+
+/** The value under `liveBucketKey`. No write that was planned for another state can commit. */
+export function liveValue(versioning: Versioning | undefined): Uint8Array {
+  return versioning === undefined ? LIVE : TOKEN.encode(versioning);
+}
+
+/** The inverse of {@link liveValue}. */
+export function versioningOf(live: Uint8Array): Versioning | undefined {
+  const text = TOKEN.decode(live);
+  return text === "Enabled" || text === "Suspended" ? text : undefined;
+}
 
 /** The entry of a segment after sealing. */
 export function sealedSegment(segment: SegmentEntry, nowMs: number): SegmentEntry {
