@@ -38,7 +38,6 @@ metadata:
   name: photos
 spec:
   store: main
-  deletionPolicy: Delete
 ---
 apiVersion: rawstor.io/v1alpha1
 kind: S3Key

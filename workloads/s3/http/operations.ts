@@ -40,6 +40,9 @@ const IN_BUCKET: Readonly<Record<Exclude<SignedInHead, "ListBuckets" | "CreateBu
   }),
   GetBucketVersioning: () => documentAnswer("VersioningConfiguration", []),
   GetBucketAcl: (_call, bucket) => privateAcl(bucket),
+  GetBucketPolicy: () => {
+    throw new S3Error("NoSuchBucketPolicy", "The bucket has no policy.");
+  },
   GetBucketTagging: () => tagsAnswer(),
   GetBucketLifecycleConfiguration: (_call, bucket) => lifecycleRules(bucket),
   GetBucketCors: (_call, bucket) => corsRules(bucket),

@@ -33,13 +33,16 @@ export function parseAddress(head: RequestHead, domains: readonly string[]): Add
   return head.path === "/" ? { bucket: "", key: "" } : split(head.path.slice(1));
 }
 
-/** The value of x-amz-copy-source: `[/]BUCKET/KEY[?versionId=null]`, percent-encoded. */
+/**
+ * The value of x-amz-copy-source: `[/]BUCKET/KEY[?versionId=null]`, percent-encoded. As in a query,
+ * a plus sign is a space: s5cmd sends it so, and clients send a key's own plus sign as `%2B`.
+ */
 export function parseCopySource(value: string): Address | Refusal {
   const encoded = value.replace(/\?versionId=null$/, "");
   if (encoded.includes("?")) {
     return refuse("NotImplemented", "x-amz-copy-source may name no version but null.");
   }
-  const path = uriDecode(encoded);
+  const path = uriDecode(encoded.replaceAll("+", " "));
   const source = path === undefined ? undefined : split(path.replace(/^\//, ""));
   if (isRefusal(source) || (source !== undefined && source.key !== "")) return source;
   return refuse("InvalidArgument", "x-amz-copy-source must be BUCKET/KEY, percent-encoded.");

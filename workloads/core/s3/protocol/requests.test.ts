@@ -8,6 +8,7 @@ import {
   isRefusal,
   judgeConditions,
   parseAddress,
+  parseCopySource,
   parseOperation,
   parseRange,
   parseTarget,
@@ -42,6 +43,12 @@ describe("a request", () => {
       { "x-amz-copy-source": "abc/j", "x-amz-object-annotation-directive": "EXCLUDE" },
       "CopyObject abc k",
     ],
+    ["GET /abc?list-type=2&metadata=true&unsorted=true", {}, "ListObjectsV2 abc "],
+    ["GET /abc?versions&metadata=true", {}, "ListObjectVersions abc "],
+    ["GET /abc?lifecycle&withUpdatedAt=true", {}, "GetBucketLifecycleConfiguration abc "],
+    ["GET /abc?policy", {}, "GetBucketPolicy abc "],
+    ["PUT /abc?policy", {}, "NotImplemented"],
+    ["PUT /abc/k?metadata=true", {}, "NotImplemented"],
     ["PUT /abc/k?tagging", {}, "PutObjectTagging abc k"],
     ["PUT /abc/k?acl", {}, "NotImplemented"],
     ["PUT /abc?lifecycle", {}, "NotImplemented"],
@@ -65,6 +72,29 @@ describe("a request", () => {
     [`GET /abc/${"%C3%BC".repeat(513)}`, {}, "KeyTooLongError"],
   ])("is routed or refused in case %#", (line, headers, want) => {
     expect(routed(line, headers)).toBe(want);
+  });
+
+  it.each([
+    ["GET", "list-type prefix fetch-owner odd", "GET bucket with the parameter odd"],
+    ["GET", "prefix events ping", "GET bucket with the parameters events, ping"],
+    ["POST", "delete odd", "POST bucket with the parameter odd"],
+    ["PATCH", "odd", "PATCH bucket with the parameter odd"],
+  ])("%s with %s is refused for what is unknown", (method, names, subject) => {
+    const query = new Map(names.split(" ").map((name) => [name, ""]));
+    const head = { method, rawPath: "/abc", path: "/abc", query, headers: mapOf({}) };
+    expect(parseOperation(head, { bucket: "abc", key: "" })).toEqual({
+      refused: "NotImplemented",
+      message: `${subject} is not implemented.`,
+    });
+  });
+
+  it.each([
+    ["abc/a+b", "a b"],
+    ["/abc/a%20b?versionId=null", "a b"],
+    ["abc/a%2Bb", "a+b"],
+    ["abc%2F%C3%A9+%252B", "é %2B"],
+  ])("copies from %s", (source, key) => {
+    expect(parseCopySource(source)).toEqual({ bucket: "abc", key });
   });
 
   it.each([

@@ -10,6 +10,9 @@ const VERSIONS = [...LISTING, "max-keys", "key-marker", "version-id-marker"];
 const UPLOADS = [...LISTING, "max-uploads", "key-marker", "upload-id-marker"];
 const BUCKETS = ["prefix", "max-buckets", "continuation-token", "bucket-region"];
 
+/** MinIO's clients ask for metadata in a listing, or waive its order. S3 ignores both. */
+const MINIO_LISTING = ["metadata", "unsorted"];
+
 /** Headers that are stored with an object. A read overrides each with `response-NAME`. */
 export const CONTENT_HEADERS = [
   "cache-control",
@@ -29,15 +32,17 @@ const ROUTES = [
   ["CreateBucket", "PUT bucket", [], []],
   ["DeleteBucket", "DELETE bucket", [], []],
   ["ListObjects", "GET bucket", [], [...LISTING, "max-keys", "marker"]],
-  ["ListObjectsV2", "GET bucket", ["list-type"], LISTING_V2],
-  ["ListObjectVersions", "GET bucket", ["versions"], VERSIONS],
+  ["ListObjectsV2", "GET bucket", ["list-type"], [...LISTING_V2, ...MINIO_LISTING]],
+  ["ListObjectVersions", "GET bucket", ["versions"], [...VERSIONS, ...MINIO_LISTING]],
   ["ListMultipartUploads", "GET bucket", ["uploads"], UPLOADS],
   ["GetBucketLocation", "GET bucket", ["location"], []],
   ["GetBucketVersioning", "GET bucket", ["versioning"], []],
   ["GetBucketAcl", "GET bucket", ["acl"], []],
   ["GetBucketTagging", "GET bucket", ["tagging"], []],
   ["GetBucketCors", "GET bucket", ["cors"], []],
-  ["GetBucketLifecycleConfiguration", "GET bucket", ["lifecycle"], []],
+  ["GetBucketPolicy", "GET bucket", ["policy"], []],
+  // MinIO's clients ask for the time of the last change, and do without it.
+  ["GetBucketLifecycleConfiguration", "GET bucket", ["lifecycle"], ["withUpdatedAt"]],
   ["PostObject", "POST bucket", [], []],
   ["DeleteObjects", "POST bucket", ["delete"], []],
   ["GetObject", "GET object", [], READING],
@@ -62,23 +67,29 @@ export type Operation = (typeof ROUTES)[number][0];
 
 /**
  * The operation, or NotImplemented. Parameters that begin with `x-` choose no operation: they sign
- * the request, stand for headers, or are for logs.
+ * the request, stand for headers, or are for logs. A refusal names the parameters that the closest
+ * operation does not take.
  */
 export function parseOperation(head: RequestHead, address: Address): Operation | Refusal {
   const { method, query, headers } = head;
   const resource = address.key !== "" ? "object" : address.bucket !== "" ? "bucket" : "service";
   const shape = `${method} ${resource}${headers.has("x-amz-copy-source") ? " from source" : ""}`;
   const names = [...query.keys()].filter((name) => !/^x-/i.test(name));
-  const fits = (required: readonly string[], optional: readonly string[]): boolean =>
-    required.every((name) => query.has(name)) &&
-    names.every((name) => required.includes(name) || optional.includes(name));
-  const route = ROUTES.find((each) => each[1] === shape && fits(each[2], each[3]));
-  if (route === undefined) {
-    const parameters = names.length === 0 ? "" : ` with the parameters ${names.join(", ")}`;
+  const beyond = (required: readonly string[], optional: readonly string[]): string[] =>
+    names.filter((name) => !required.includes(name) && !optional.includes(name));
+  const hasAll = (required: readonly string[]): boolean =>
+    required.every((name) => query.has(name));
+  const [closest] = ROUTES.filter((each) => each[1] === shape && hasAll(each[2]))
+    .map((each) => ({ operation: each[0], unknown: beyond(each[2], each[3]) }))
+    .sort((left, right) => left.unknown.length - right.unknown.length);
+  if (closest === undefined || closest.unknown.length > 0) {
+    const unknown = closest?.unknown ?? names;
+    const noun = unknown.length === 1 ? "parameter" : "parameters";
+    const parameters = unknown.length === 0 ? "" : ` with the ${noun} ${unknown.join(", ")}`;
     return refuse("NotImplemented", `${shape}${parameters} is not implemented.`);
   }
   if ((query.get("versionId") ?? "null") !== "null") {
     return refuse("NotImplemented", "Versioning is not implemented; versionId must be null.");
   }
-  return route[0];
+  return closest.operation;
 }
