@@ -128,6 +128,17 @@ spec:
                   format: int32
                   minimum: 1
                   maximum: 36500
+                publicPrefixes:
+                  description: "Objects whose keys begin with one of these can be read without a signature, if the
+                    S3Store has allowPublicReads. Nothing can be listed or written that way.
+                    Default: none."
+                  type: array
+                  items:
+                    description: The beginning of object keys, such as images/. The empty string matches every key.
+                    type: string
+                    maxLength: 1024
+                  maxItems: 16
+                  x-kubernetes-list-type: set
                 quota:
                   description: "Uploads are refused once the objects are this large in all. Usage comes from the
                     store's hourly scan, so the bucket can grow beyond it in between. Default: no

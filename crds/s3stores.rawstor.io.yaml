@@ -40,6 +40,10 @@ spec:
               description: Gateways, storage policy and index of a store.
               type: object
               properties:
+                allowPublicReads:
+                  description: Lets S3Buckets serve their publicPrefixes without a signature. A change restarts the
+                    gateways one by one. Default false.
+                  type: boolean
                 allowedNamespaces:
                   description: "Namespaces whose S3Buckets and S3Keys are served. Taking one out revokes its keys and
                     keeps its buckets. Default: all namespaces."

@@ -23,6 +23,7 @@ spec:
       secretRef: { name: s3-passphrase, key: passphrase }
   passphraseChange: "2030-01"
   reclaimDelaySeconds: 7200
+  allowPublicReads: true
   index:
     storageClassName: local-ssd
     size: 20Gi
@@ -69,5 +70,6 @@ spec:
       maxAgeSeconds: 600
   quota: 100Gi
   expiryDays: 30
+  publicPrefixes: [images/]
   damagePage: 1
   deletionPolicy: Delete

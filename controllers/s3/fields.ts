@@ -2,6 +2,7 @@
 
 /** The supported fields of S3Store, relative to spec and sorted. */
 export const STORE_SERVED: readonly string[] = [
+  "allowPublicReads",
   "allowedNamespaces",
   "domains",
   "index",
@@ -19,6 +20,7 @@ export const BUCKET_SERVED: readonly string[] = [
   "damagePage",
   "deletionPolicy",
   "expiryDays",
+  "publicPrefixes",
   "quota",
   "store",
 ];

@@ -250,6 +250,48 @@ describe("a bucket", () => {
     expect(world.server.read(BUCKETS, BUCKET)?.status?.id).toBe(recorded?.id);
   });
 
+  describe("with public prefixes", () => {
+    const publicPrefixes = ["img/", "css/"];
+    const allowed = { allowPublicReads: true };
+    const recorded = () => world.index.buckets.get("photos")?.settings;
+    const putStore = (spec: object) => world.put(STORES, STORE, { spec });
+    const putBucket = (spec: object) =>
+      world.put(BUCKETS, BUCKET, { spec: { store: "main", expiryDays: 3, ...spec } });
+
+    beforeEach(async () => {
+      await applyAll();
+      putStore(allowed);
+      putBucket({ publicPrefixes });
+      await world.settle();
+      expect(recorded()?.publicPrefixes).toEqual(publicPrefixes);
+    });
+
+    it.each([
+      ["the store forbids them", () => putStore({ allowPublicReads: false }), "spec.allowPublicReads"],
+      [
+        "its namespace is taken out",
+        () => putStore({ ...allowed, allowedNamespaces: [] }),
+        "may not",
+      ],
+      ["it is deleted but retained", () => world.server.userDelete(BUCKETS, BUCKET), undefined],
+      ["it has none", () => putBucket({ publicPrefixes: [] }), undefined],
+    ])("is private once %s", async (_name, change, stalled) => {
+      change();
+      await world.settle();
+      expect(recorded()).toEqual({ owner: "shop", cors: [], expiryDays: 3 });
+      const message = world.condition(BUCKETS, BUCKET, "Stalled")?.message;
+      expect(message).toEqual(stalled && expect.stringContaining(stalled));
+      expect(world.server.read(BUCKETS, BUCKET)?.metadata.deletionTimestamp).toBeUndefined();
+    });
+
+    it.each(["/js/", "js/*"])("loses a removed prefix although %s is refused", async (prefix) => {
+      putBucket({ publicPrefixes: ["img/", prefix], expiryDays: 9 });
+      await world.settle();
+      expect(recorded()).toMatchObject({ publicPrefixes: ["img/"], expiryDays: 3 });
+      expect(world.condition(BUCKETS, BUCKET, "Stalled")?.message).toContain("publicPrefixes[1]");
+    });
+  });
+
   it("says when its usage was counted", async () => {
     const counted = { usage: { objects: 0, bytes: 0 }, scannedMs: 1_500 };
     const settings = { owner: "shop", cors: [] };

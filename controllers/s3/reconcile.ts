@@ -16,7 +16,13 @@ import {
   STORES,
 } from "./observe.ts";
 import { keyPermissions, storePermissions } from "./permissions.ts";
-import { finalizeBucket, planBucket, type BucketPlan, type ObservedBucket } from "./plan/bucket.ts";
+import {
+  finalizeBucket,
+  needsFinalizer,
+  planBucket,
+  type BucketPlan,
+  type ObservedBucket,
+} from "./plan/bucket.ts";
 import { finalizeKey, planKey, type KeyPlan, type ObservedKey } from "./plan/key.ts";
 import { READ_BACK_MS, type S3Call } from "./plan/model.ts";
 import type { ObservedStore, StoreDefaults, StorePlan } from "./plan/store.ts";
@@ -94,6 +100,10 @@ function bucketController(around: Surroundings): AnyController {
     plan: planBucket,
     render: (_observed, { halt }: BucketPlan) => (halt === undefined ? [] : renderHalt(halt)),
     calls: callsOf,
+    urgentCalls: (observed: ObservedBucket) => {
+      const { halt, calls } = planBucket(observed);
+      return halt === undefined ? [] : calls;
+    },
     keepsReady: true,
     act,
     computeStatus: bucketStatus,
@@ -103,7 +113,7 @@ function bucketController(around: Surroundings): AnyController {
     },
     finalizer: {
       name: FINALIZERS.s3Bucket,
-      needed: ({ bucket }) => bucket.spec.deletionPolicy === "Delete",
+      needed: needsFinalizer,
       finalize: (observed) => finalizeBucket(observed, around.ownNamespace),
       timeoutMs: DELETION_TIMEOUT_MS,
       escapeAnnotation: ANNOTATIONS.abandonRawstor,

@@ -59,6 +59,7 @@ export async function startGateway(
     secretOf,
     log,
     domains,
+    allowPublicReads: config.allowPublicReads,
     onRequest,
   });
   const readiness = new Readiness(store.admin, log);

@@ -67,6 +67,14 @@ export interface S3BucketSpec {
    */
   readonly cors?: readonly S3CorsRule[];
   /**
+   * Objects whose keys begin with one of these can be read without a signature, if the S3Store
+   * has allowPublicReads. Nothing can be listed or written that way. Default: none.
+   *
+   * @maxItems 16
+   * @x-kubernetes-list-type set
+   */
+  readonly publicPrefixes?: readonly S3KeyPrefix[];
+  /**
    * Uploads are refused once the objects are this large in all. Usage comes from the store's
    * hourly scan, so the bucket can grow beyond it in between. Default: no limit.
    */
@@ -91,6 +99,13 @@ export interface S3BucketSpec {
    */
   readonly damagePage?: Int32;
 }
+
+/**
+ * The beginning of object keys, such as images/. The empty string matches every key.
+ *
+ * @maxLength 1024
+ */
+export type S3KeyPrefix = string;
 
 /** A rule of CORS, as in S3. */
 export interface S3CorsRule {

@@ -93,6 +93,11 @@ export interface S3StoreSpec {
    */
   readonly allowedNamespaces?: readonly DnsLabel[];
   /**
+   * Lets S3Buckets serve their publicPrefixes without a signature. A change restarts the gateways
+   * one by one. Default false.
+   */
+  readonly allowPublicReads?: boolean;
+  /**
    * Gateway pods. Default 2.
    *
    * @minimum 1

@@ -123,6 +123,7 @@ export interface S3BucketSettings {
   readonly cors: readonly S3CorsSettings[];
   readonly quotaBytes?: number;
   readonly expiryDays?: number;
+  readonly publicPrefixes?: readonly string[];
 }
 
 /** A recorded bucket. */

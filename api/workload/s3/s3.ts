@@ -48,6 +48,8 @@ export interface S3GatewayConfig {
   readonly isTlsOnly?: boolean;
   /** A request to BUCKET.DOMAIN is virtual-hosted. */
   readonly domains: readonly string[];
+  /** If true, the public prefixes of buckets are served without a signature. */
+  readonly allowPublicReads?: boolean;
   readonly index: S3IndexConfig;
   readonly segments: S3SegmentsConfig;
   /** Least time between the scan that finds a segment unused and its deletion. */

@@ -1,6 +1,6 @@
 // Plans the next step for a bucket. Pure. The index, not Kubernetes, records who owns a name, so
 // ownership outlasts a retained S3Bucket and its namespace.
-import { REASONS } from "#api/meta/index.ts";
+import { FINALIZERS, REASONS } from "#api/meta/index.ts";
 import type { S3Bucket, S3Store } from "#api/rawstor/v1alpha1/index.ts";
 import type { S3BucketReport, S3BucketSettings } from "#api/workload/s3/s3-admin.ts";
 import { haltAt, present, type Halt } from "#controllers/objects/index.ts";
@@ -34,7 +34,8 @@ export interface BucketPlan {
 }
 
 /** Decides whether to hold, refuse or record the bucket. */
-export function planBucket({ bucket, forbidden, deletions, recorded }: ObservedBucket): BucketPlan {
+export function planBucket(observed: ObservedBucket): BucketPlan {
+  const { bucket, forbidden, deletions, recorded } = observed;
   // These problems hold the bucket instead of refusing it, because each can end without an edit of
   // the S3Bucket.
   const held = ({ reason, message }: Trouble, own?: S3BucketReport): BucketPlan => {
@@ -52,45 +53,97 @@ export function planBucket({ bucket, forbidden, deletions, recorded }: ObservedB
     const message = `another namespace owns the bucket ${name} of ${store}; use another name`;
     return held(forbidden ?? { reason: REASONS.NameConflict, message });
   }
-  if (forbidden !== undefined) return held(forbidden, own);
-  const refusal = refusalOf(bucket);
-  if (refusal !== undefined) return { halt: refusal, own, calls: [] };
+  const denied = forbidden ?? publicTrouble(observed);
+  if (denied !== undefined) return { ...held(denied, own), calls: unpublish(bucket, own, []) };
+  const halt = refusalOf(bucket);
+  if (halt !== undefined) {
+    return { halt, own, calls: unpublish(bucket, own, settings.publicPrefixes ?? []) };
+  }
   const put: S3Call = { kind: "put-bucket", store, name, settings };
   return { halt: undefined, own, calls: isSameJson(settings, own?.settings) ? [] : [put] };
 }
 
+/** Whether the deletion of the S3Bucket has to change the index. */
+export function needsFinalizer({ bucket, recorded }: ObservedBucket): boolean {
+  const isPublic =
+    recorded.kind === "known"
+      ? recorded.value?.settings.publicPrefixes !== undefined
+      : bucket.metadata.finalizers?.includes(FINALIZERS.s3Bucket) === true;
+  const { deletionPolicy, publicPrefixes = [] } = bucket.spec;
+  return deletionPolicy === "Delete" || publicPrefixes.length > 0 || isPublic;
+}
+
 /**
- * Deletes the bucket if its policy says so. If the store cannot be asked, the deletion is recorded
- * in `namespace` for later. An S3Bucket whose status has no id then leaves the index as it is.
+ * Deletes the bucket if its policy says so, and otherwise makes it private. If the store cannot be
+ * asked, a deletion is recorded in `namespace` for later. An S3Bucket whose status has no id then
+ * leaves the index as it is.
  */
-export function finalizeBucket({ bucket, recorded }: ObservedBucket, namespace: string): Ending {
+export function finalizeBucket(observed: ObservedBucket, namespace: string): Ending {
+  const { bucket, recorded } = observed;
   const { name, namespace: owner = "" } = bucket.metadata;
   const { store, deletionPolicy } = bucket.spec;
-  if (deletionPolicy !== "Delete") return { kind: "done" };
+  const waiting = (message: string, calls: readonly S3Call[]): Ending => {
+    const reason = REASONS.Deleting;
+    return { kind: "waiting", reason, message, calls, requeueAfterMs: READ_BACK_MS };
+  };
   if (recorded.kind === "unknown") {
     const id = bucket.status?.id;
     if (id === undefined) return { kind: "done" };
-    const record = renderDeletion(store, { bucket: name, id, owner }, namespace);
-    return { kind: "done", children: [record] };
+    if (deletionPolicy === "Delete") {
+      const record = renderDeletion(store, { bucket: name, id, owner }, namespace);
+      return { kind: "done", children: [record] };
+    }
+    if (observed.store?.spec.allowPublicReads !== true) return { kind: "done" };
+    return waiting(`the bucket cannot be made private yet: ${recorded.message}`, []);
   }
   if (recorded.value?.settings.owner !== owner) return { kind: "done" };
-  return {
-    kind: "waiting",
-    reason: REASONS.Deleting,
-    message: "the bucket is being deleted",
-    calls: [{ kind: "delete-bucket", store, name, owner }],
-    requeueAfterMs: READ_BACK_MS,
-  };
+  if (deletionPolicy === "Delete") {
+    return waiting("the bucket is being deleted", [{ kind: "delete-bucket", store, name, owner }]);
+  }
+  const calls = unpublish(bucket, recorded.value, []);
+  return calls.length === 0 ? { kind: "done" } : waiting("the bucket is being made private", calls);
+}
+
+function publicTrouble({ bucket, store }: ObservedBucket): Trouble | undefined {
+  const { publicPrefixes = [] } = bucket.spec;
+  if (publicPrefixes.length === 0 || store?.spec.allowPublicReads === true) return undefined;
+  const mend = "remove them, or let a cluster administrator set its spec.allowPublicReads";
+  const message = `spec.publicPrefixes: the S3Store serves no public objects; ${mend}`;
+  return { reason: REASONS.Forbidden, message };
+}
+
+/**
+ * Withdraws the recorded public prefixes except `kept`, and changes nothing else. An S3Bucket that
+ * is held, refused or deleted must not keep more objects public than it may.
+ */
+function unpublish(
+  { metadata: { name }, spec: { store } }: S3Bucket,
+  own: S3BucketReport | undefined,
+  kept: readonly string[],
+): readonly S3Call[] {
+  if (own === undefined) return [];
+  const { publicPrefixes = [], ...rest } = own.settings;
+  const staying = publicPrefixes.filter((prefix) => kept.includes(prefix));
+  if (staying.length === publicPrefixes.length) return [];
+  const settings = staying.length === 0 ? rest : { ...rest, publicPrefixes: staying };
+  return [{ kind: "put-bucket", store, name, settings }];
 }
 
 /** Refuses settings that the schema accepts, but that cannot work as intended. */
-function refusalOf({ spec: { quota, cors = [] } }: S3Bucket): Halt | undefined {
+function refusalOf({ spec }: S3Bucket): Halt | undefined {
+  const { quota, cors = [], publicPrefixes = [] } = spec;
   const refused = (path: string, message: string): Halt =>
     haltAt("refused", { reason: REASONS.Invalid, path, message });
   if (typeof quota === "string" && /[num]$/.test(quota)) {
     return refused("spec.quota", `${quota} counts fractions of a byte; use a unit such as Mi`);
   }
   if (typeof quota === "number" && quota < 0) return refused("spec.quota", "use 0 or more");
+  const pattern = publicPrefixes.findIndex((prefix) => /^\/|\*$/.test(prefix));
+  if (pattern >= 0) {
+    const message =
+      'a prefix has no leading slash and no wildcard: use images/, or "" for all keys';
+    return refused(`spec.publicPrefixes[${pattern}]`, message);
+  }
   for (const [rule, { allowedOrigins }] of cors.entries()) {
     const at = allowedOrigins.findIndex((origin) => !ORIGIN.test(origin));
     if (at < 0) continue;
@@ -114,5 +167,6 @@ function settingsOf({ metadata, spec }: Stored<S3Bucket>): S3BucketSettings {
     ),
     quotaBytes: spec.quota === undefined ? undefined : bytesOf(spec.quota),
     expiryDays: spec.expiryDays,
+    publicPrefixes: spec.publicPrefixes?.length === 0 ? undefined : spec.publicPrefixes,
   });
 }

@@ -128,6 +128,7 @@ function configOf(store: string, spec: S3StoreSpec, defaults: StoreDefaults): S3
     tlsFolder: spec.tls && FOLDERS.tls,
     isTlsOnly: spec.tls?.only,
     domains: spec.domains ?? [],
+    allowPublicReads: spec.allowPublicReads,
     index: {
       collection: indexWireName(store),
       addresses: Array.from(

@@ -55,6 +55,7 @@ const CHECKS = {
     ),
     quotaBytes: optional(count),
     expiryDays: optional(where((value) => Number.isSafeInteger(value) && Number(value) > 0)),
+    publicPrefixes: optional(listOf(text)),
   }),
   key: recordOf({
     owner: text,

@@ -44,7 +44,7 @@ beforeAll(async () => {
   const idOf = async (name: string): Promise<string> => {
     const rule = { allowedOrigins: ["*"], allowedMethods: ["PUT"] };
     const cors = [{ ...rule, allowedHeaders: [], exposeHeaders: [] }];
-    await store.admin.putBucket(name, { owner: "team", cors });
+    await store.admin.putBucket(name, { owner: "team", cors, publicPrefixes: ["public/"] });
     return (await store.admin.getBucket(name))?.id ?? "";
   };
   await idOf("reused");
@@ -60,6 +60,7 @@ beforeAll(async () => {
     store: store.objects,
     secretOf: () => credentials.secretAccessKey,
     log: silentLogger,
+    allowPublicReads: true,
     onRequest: (report) => reports.push(report),
   });
   attachS3Handler(server, handler);
@@ -91,6 +92,56 @@ async function read(Key: string): Promise<Buffer> {
   const { Body } = await s3.getObject({ Bucket, Key });
   return Buffer.from((await Body?.transformToByteArray()) ?? []);
 }
+
+describe("a request without a signature", () => {
+  beforeAll(async () => {
+    for (const Key of ["public/a b.png", "private", "publicity"]) {
+      await s3.putObject({ Bucket, Key, Body: "picture", ContentType: "image/png" });
+    }
+  });
+
+  it("reads a public object, also in part and with a parameter against caches", async () => {
+    const whole = await fetch(`${origin}/own/public/a%20b.png?v=3`);
+    expect([whole.headers.get("content-type"), await whole.text()]).toEqual([
+      "image/png",
+      "picture",
+    ]);
+    const part = await fetch(`${origin}/own/public/a%20b.png`, { headers: { range: "bytes=0-2" } });
+    expect([part.status, await part.text()]).toEqual([206, "pic"]);
+  });
+
+  it.each([
+    ["HEAD", "/own/public/a%20b.png", "200"],
+    ["GET", "/own/public/missing", "NoSuchKey"],
+    ["GET", "/own/public%2F..%2Fprivate", "NoSuchKey"],
+    ["GET", "/own/private", "AccessDenied"],
+    ["GET", "/own/publicity", "AccessDenied"],
+    ["GET", "/own/missing", "AccessDenied"],
+    ["GET", "/missing/public/a", "AccessDenied"],
+    ["GET", "/own?prefix=public/", "AccessDenied"],
+    ["GET", "/own/public/a%20b.png?tagging", "AccessDenied"],
+    ["GET", "/own/public/a%20b.png?uploadId=1", "AccessDenied"],
+    ["GET", "/own/public/a%20b.png?versionId=null", "AccessDenied"],
+    ["GET", "/own/public/a%20b.png?response-content-type=text/html", "AccessDenied"],
+    ["PUT", "/own/public/new", "AccessDenied"],
+    ["POST", "/own/public/new?uploads", "AccessDenied"],
+    ["DELETE", "/own/public/a%20b.png", "AccessDenied"],
+  ])("%s %s answers %s", async (method, path, want) => {
+    expect(await codeOf(fetch(origin + path, { method }))).toBe(want);
+  });
+
+  it("reads nothing from a store that does not allow it", async () => {
+    const options = { store: store.objects, secretOf: () => "secret", log: silentLogger };
+    const closed = createServer();
+    attachS3Handler(closed, await createS3Handler(options));
+    await once(closed.listen(0, "127.0.0.1"), "listening");
+    const { port } = closed.address() as AddressInfo;
+    const code = await codeOf(fetch(`http://127.0.0.1:${port}/own/public/a%20b.png`));
+    closed.closeAllConnections();
+    await once(closed.close(), "close");
+    expect(code).toBe("AccessDenied");
+  });
+});
 
 describe("digests", () => {
   it.each([

@@ -1,6 +1,7 @@
 // Handles an S3 request in this order: address, signature, CORS, route, headers, operation. Every
 // possible refusal is made before the body is read, and every request ends in one report. A POST
-// form has its signature in the body, so its fields are read first.
+// form has its signature in the body, so its fields are read first. A read of a public object is
+// the only operation that needs no signature.
 import { randomUUID } from "node:crypto";
 import type { IncomingMessage, RequestListener, Server } from "node:http";
 import type { Server as TlsServer } from "node:https";
@@ -13,7 +14,9 @@ import {
   checkHeaders,
   corsHeadersOf,
   encryptionHeadersOf,
+  isPlainRead,
   isRefusal,
+  NOT_SIGNED,
   parseAddress,
   parseClaim,
   parseFormClaim,
@@ -46,6 +49,7 @@ import { FormReader, type FormHead } from "./form-reader.ts";
 import { postObject } from "./forms.ts";
 import { defaultMemoryBytes, UNRESERVED_BYTES_MAX } from "./memory.ts";
 import { runOperation } from "./operations.ts";
+import { getObject } from "./reads.ts";
 import { UnsignedLookups } from "./unsigned-lookups.ts";
 
 /** One finished request, for metrics. */
@@ -82,6 +86,8 @@ export interface S3HandlerOptions {
   readonly log: Logger;
   /** The domains, in lower case. A request to BUCKET.DOMAIN is virtual-hosted. */
   readonly domains?: readonly string[] | undefined;
+  /** Serves the `publicPrefixes` of buckets without a signature. */
+  readonly allowPublicReads?: boolean | undefined;
   readonly onRequest?: ((report: S3RequestReport) => void) | undefined;
   readonly clock?: Clock | undefined;
   readonly limits?: Partial<S3Limits>;
@@ -98,6 +104,8 @@ const LIMITS: Omit<S3Limits, "memoryBytes"> = {
 /** Longer than clients and load balancers keep an idle connection, so that they close it first. */
 const CONNECTION_IDLE_MS = 120_000;
 const CONNECTIONS_MAX = 10_000;
+/** All readers of public objects together get the share of one access key. No key has this id. */
+const PUBLIC_READERS = "";
 const VARY = "Origin, Access-Control-Request-Headers, Access-Control-Request-Method";
 
 interface Front extends S3HandlerOptions {
@@ -110,8 +118,8 @@ interface Front extends S3HandlerOptions {
   requests: number;
   /** The requests among them that are in `readFormHead`, oldest first. */
   readonly unsignedForms: Set<Exchange>;
-  /** The budget of signed requests, by access key. */
-  readonly signedRequests: Budget;
+  /** The budget of admitted requests, by access key. */
+  readonly admitted: Budget;
   readonly memory: Budget;
   readonly unsigned: UnsignedLookups;
 }
@@ -144,7 +152,7 @@ export async function createS3Handler(options: S3HandlerOptions): Promise<Reques
     signingKeys: new LRUCache({ max: 1024 }),
     requests: 0,
     unsignedForms: new Set(),
-    signedRequests: new Budget(limits.requestsMax),
+    admitted: new Budget(limits.requestsMax),
     memory: new Budget(limits.memoryBytes),
     unsigned: new UnsignedLookups(store, clock, limits.unsignedLookupsPerSecond),
   };
@@ -231,6 +239,9 @@ async function answerOf(
   }
   const { store, startDigest } = front;
   const request = { head: sent, address, client: exchange, store, startDigest };
+  if (signature === NOT_SIGNED && front.allowPublicReads === true && isPlainRead(sent, address)) {
+    return answerPublic(front, request, progress);
+  }
   const answer =
     method === "POST" && parseOperation(sent, address) === "PostObject"
       ? await answerForm(front, request, progress)
@@ -256,6 +267,18 @@ async function answerSigned(
   if (operation === "CopyObject" || operation === "UploadPartCopy") client.keepAlive(encryption);
   const answer = await runOperation(operation, { ...request, ...caller, head });
   return isEncrypted ? { ...answer, headers: { ...answer.headers, ...encryption } } : answer;
+}
+
+async function answerPublic(front: Front, request: Received, progress: Progress): Promise<Answer> {
+  const { head, address } = request;
+  const bucket = await front.unsigned.getBucket(address.bucket);
+  const prefixes = bucket?.settings.publicPrefixes ?? [];
+  if (bucket === undefined || !prefixes.some((prefix) => address.key.startsWith(prefix))) {
+    throw new S3Error(NOT_SIGNED.refused, NOT_SIGNED.message);
+  }
+  progress.operation = head.method === "GET" ? "GetObject" : "HeadObject";
+  const reserve = takeShare(front, PUBLIC_READERS, progress);
+  return getObject({ ...request, reserve }, bucket);
 }
 
 async function answerForm(front: Front, request: Received, progress: Progress): Promise<Answer> {
@@ -329,30 +352,39 @@ function signatureOf(
 }
 
 /** Throws unless the key has signed, still exists, and is within its share of the requests. */
-async function admit(front: Front, signature: Signature, { held }: Progress): Promise<Caller> {
+async function admit(front: Front, signature: Signature, progress: Progress): Promise<Caller> {
   if (isRefusal(signature)) {
     const { accessKeyId: id, refused, message } = signature;
     if (id !== undefined && (await front.unsigned.isUnknownKey(id))) throw unknownKey(id);
     throw new S3Error(refused, message);
   }
   const { accessKeyId } = signature.claim;
+  const reserve = takeShare(front, accessKeyId, progress);
+  const accessKey = await front.store.getKey(accessKeyId);
+  if (accessKey === undefined) throw unknownKey(accessKeyId);
+  return { ...signature, accessKey, reserve };
+}
+
+/** Counts the request against the key's share, and returns the function that reserves memory. */
+function takeShare(
+  { admitted, memory, limits }: Front,
+  accessKeyId: string,
+  { held }: Progress,
+): Call["reserve"] {
   const hold = (release: Release | undefined, limit: string): void => {
     if (release === undefined) throw new S3Error("SlowDown", `${limit} Send fewer at a time.`);
     held.push(release);
   };
-  const { signedRequests, memory, limits } = front;
+  const kind = accessKeyId === PUBLIC_READERS ? "without a signature" : "of one key";
   hold(
-    signedRequests.takeNow(accessKeyId, 1),
-    `A gateway serves at most ${signedRequests.share} requests of one key.`,
+    admitted.takeNow(accessKeyId, 1),
+    `A gateway serves at most ${admitted.share} requests ${kind}.`,
   );
-  const accessKey = await front.store.getKey(accessKeyId);
-  if (accessKey === undefined) throw unknownKey(accessKeyId);
-  const reserve = async (bytes: number): Promise<void> => {
+  return async (bytes) => {
     if (bytes <= UNRESERVED_BYTES_MAX) return;
     const release = await memory.take(accessKeyId, bytes, limits.memoryWaitMs);
     hold(release, "The gateway has no memory for another large request.");
   };
-  return { ...signature, accessKey, reserve };
 }
 
 function unknownKey(accessKeyId: string): S3Error {

@@ -13,15 +13,18 @@ import { checksumHeaders } from "./digests.ts";
 import { expirationHeaders } from "./lifecycle.ts";
 import { readingBytes } from "./memory.ts";
 
+/** The part of a call that a read needs. A public read has no signer. */
+type Read = Pick<Call, "head" | "address" | "store" | "reserve">;
+
 /** Opens the current version of the object. Throws NoSuchKey. */
-export async function openObject(call: Call, bucket: Bucket, key: string): Promise<OpenObject> {
+export async function openObject(call: Read, bucket: Bucket, key: string): Promise<OpenObject> {
   const object = await call.store.open(bucket, key);
   if (object === undefined) throw new S3Error("NoSuchKey", "The key does not exist.");
   return object;
 }
 
 /** GetObject, or HeadObject if the method is HEAD. */
-export async function getObject(call: Call, bucket: Bucket): Promise<Answer> {
+export async function getObject(call: Read, bucket: Bucket): Promise<Answer> {
   const { head } = call;
   const overrides = accepted(parseOverrides(head.query));
   const object = await openObject(call, bucket, call.address.key);
@@ -63,7 +66,7 @@ export async function getObject(call: Call, bucket: Bucket): Promise<Answer> {
 }
 
 /** Parts are numbered by position. An object from a single PUT is its own first part. */
-function rangeOfPart({ head }: Call, object: OpenObject): ByteRange {
+function rangeOfPart({ head }: Read, object: OpenObject): ByteRange {
   if (head.headers.has("range")) {
     throw new S3Error("InvalidRequest", "A read may have a Range or a partNumber, not both.");
   }

@@ -27,6 +27,8 @@ export interface BucketSettings {
   readonly quotaBytes?: number;
   /** Objects are removed this many days after their last change. */
   readonly expiryDays?: number;
+  /** Objects whose keys begin with one of these can be read without a signature. */
+  readonly publicPrefixes?: readonly string[];
 }
 
 /**

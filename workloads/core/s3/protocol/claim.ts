@@ -56,8 +56,15 @@ const ONLY_VERSION_4 = refuse(
     "Set the client's region to rawstor, or its signature version to s3v4.",
 );
 
+/** The refusal of a request without any signature. It does not tell whether the bucket exists. */
+export const NOT_SIGNED: Refusal = refuse(
+  "AccessDenied",
+  "The request is not signed. Only objects under a bucket's publicPrefixes can be read that way.",
+);
+
 /**
- * Parses the signature that a request claims, and checks its time. An unsigned request is refused.
+ * Parses the signature that a request claims, and checks its time. An unsigned request is refused
+ * with {@link NOT_SIGNED}.
  */
 export function parseClaim(head: RequestHead, nowMs: number): Claim | Refusal {
   const authorization = head.headers.get("authorization");
@@ -68,7 +75,7 @@ export function parseClaim(head: RequestHead, nowMs: number): Claim | Refusal {
   if (presigned) return parseQueryClaim(head, nowMs);
   if (authorization !== undefined) return parseHeaderClaim(head, authorization, nowMs);
   if (head.query.has("AWSAccessKeyId")) return ONLY_VERSION_4;
-  return refuse("AccessDenied", "The request is not signed, and buckets are never public.");
+  return NOT_SIGNED;
 }
 
 function parseHeaderClaim(

@@ -13,7 +13,7 @@ export {
 } from "./checksum.ts";
 export type { ChecksumAlgorithm, StatedChecksum } from "./checksum.ts";
 export { ChunkedDecoder } from "./chunked.ts";
-export { parseClaim, parseFormClaim, verifyClaim, verifyFormClaim } from "./claim.ts";
+export { NOT_SIGNED, parseClaim, parseFormClaim, verifyClaim, verifyFormClaim } from "./claim.ts";
 export type { Claim } from "./claim.ts";
 export { judgeConditions, parseCopyRange, parseRange, unquoted } from "./conditions.ts";
 export type { ByteRange } from "./conditions.ts";
@@ -30,7 +30,7 @@ export { parsePayload } from "./payload.ts";
 export type { Payload } from "./payload.ts";
 export { isRefusal, refuse, statusOf } from "./refusal.ts";
 export type { Refusal, S3ErrorCode } from "./refusal.ts";
-export { parseOperation } from "./routes.ts";
+export { isPlainRead, parseOperation } from "./routes.ts";
 export type { Operation } from "./routes.ts";
 export { presign, PRESIGNED_SECONDS_MAX, signingKeyOf } from "./signature.ts";
 export type { PresignRequest, Signer, SigningHashes } from "./signature.ts";

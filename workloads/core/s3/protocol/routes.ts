@@ -66,6 +66,19 @@ const ROUTES = [
 export type Operation = (typeof ROUTES)[number][0];
 
 /**
+ * Whether the request asks for the current content of an object and nothing else. Parameters that
+ * mean nothing to S3 are allowed, because pages add them to URLs to bypass caches.
+ */
+export function isPlainRead({ method, query }: RequestHead, { key }: Address): boolean {
+  const isKnown = (name: string): boolean => query.has(name);
+  return (
+    (method === "GET" || method === "HEAD") &&
+    key !== "" &&
+    !ROUTES.some((each) => each[1] === "GET object" && [...each[2], ...each[3]].some(isKnown))
+  );
+}
+
+/**
  * The operation, or NotImplemented. Parameters that begin with `x-` choose no operation: they sign
  * the request, stand for headers, or are for logs. A refusal names the parameters that the closest
  * operation does not take.
