@@ -17,6 +17,14 @@ export const MAPS_BY_LAST_COPY: Index<RawstorMap> = {
   values: (map) => (isReleasing(map) ? [] : lastCopyTargets(map.spec)),
 };
 
+/** Maps by the targets that hold any of their copies. The controller must declare this index. */
+export const MAPS_BY_COPY: Index<RawstorMap> = {
+  kind: MAP,
+  name: "copy",
+  values: ({ spec }) => spec.copies.map(({ target }) => target),
+};
+
+const COPIES = countByTarget("copies", MAPS_BY_COPY.values);
 const LAST_COPIES = countByTarget("last-copies", MAPS_BY_LAST_COPY.values);
 const NEEDED_COPIES = countByTarget("needed-copies", neededTargets);
 const DELETED_COPIES = countByTarget("deleted-copies", (map) =>
@@ -27,19 +35,34 @@ function countByTarget(name: string, targetsOf: Index<RawstorMap>["values"]): Ta
   return { kind: MAP, name, amounts: (map) => targetsOf(map).map((target) => [target, 1]) };
 }
 
-/**
- * Degraded volumes that would stop without the target: NAMESPACE/NAME, or the id if retained. If
- * there are very many, a single entry gives their approximate number.
- */
+/** Degraded volumes that would stop without the target, in the form of {@link volumesOn}. */
 export function lastCopyOf(target: string, reader: Reader): readonly string[] {
-  const count = reader.sums(LAST_COPIES).get(target) ?? 0;
+  return namesOf(target, reader, MAPS_BY_LAST_COPY, LAST_COPIES);
+}
+
+/**
+ * The volumes with a copy on the target, sorted: NAMESPACE/NAME, or the id if retained. If there
+ * are very many, a single entry gives their approximate number.
+ */
+export function volumesOn(target: string, reader: Reader): readonly string[] {
+  return namesOf(target, reader, MAPS_BY_COPY, COPIES);
+}
+
+function namesOf(
+  target: string,
+  reader: Reader,
+  index: Index<RawstorMap>,
+  tally: Tally<RawstorMap>,
+): readonly string[] {
+  const count = reader.sums(tally).get(target) ?? 0;
   if (count > NAMED_MAX) return [`at least ${count - (count % NAMED_MAX)} volumes`];
-  return reader
-    .list(MAP, { index: { name: MAPS_BY_LAST_COPY.name, value: target } })
+  const names = reader
+    .list(MAP, { index: { name: index.name, value: target } })
     .map(({ metadata, spec: { volume } }) =>
       volume === undefined ? metadata.name : `${volume.namespace}/${volume.name}`,
-    )
-    .sort();
+    );
+  // The stripes of a volume have the same name.
+  return [...new Set(names)].sort();
 }
 
 /** Whether some volume lacks redundancy without the target. */
@@ -71,6 +94,7 @@ function essenceOf(map: Live<RawstorMap>): string {
     spec.volume?.uid,
     spec.snapshots?.length,
     isReleasing(map),
+    MAPS_BY_COPY.values(map),
     lastCopyTargets(spec),
     neededTargets(map),
   ]);

@@ -7,7 +7,7 @@ import type {
 } from "kubernetes-types/core/v1.js";
 
 import { HOSTNAME_LABEL, ANNOTATIONS, LABELS, labelValue, REASONS } from "#api/meta/index.ts";
-import { OST_TARGET, type OstTarget } from "#api/rawstor/v1alpha1/index.ts";
+import { effectiveOstTarget, OST_TARGET, type OstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import {
   ostHealthPaths,
   ostPorts,
@@ -18,7 +18,7 @@ import { lastingCrash } from "#controllers/objects/index.ts";
 import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
-import { deletionsWaitingFor, isNeeded, lastCopyOf } from "./dependents.ts";
+import { deletionsWaitingFor, isNeeded, lastCopyOf, volumesOn } from "./dependents.ts";
 import { NO_FORMAT_OPTION } from "./plan/device.ts";
 import type { Observed, TargetDefaults, TargetPod } from "./plan/plan.ts";
 import { TEMPLATE_ANNOTATION } from "./plan/plan.ts";
@@ -58,6 +58,7 @@ export async function observe(
   const isAsked = live?.metadata.uid === asked?.metadata.uid;
   const pod = live && { ...observePod(live, port), ...(isAsked ? mounting : {}) };
   const isVacated = isDownForLong(pod, node) && !isNeeded(key.name, reader);
+  const isDraining = effectiveOstTarget(target.spec).maintenance === "Drain";
   return {
     target,
     claim: claimState(claim),
@@ -70,6 +71,7 @@ export async function observe(
     seen: isAsked ? seen : { kind: "absent" },
     othersDown: othersDown(key.name, reader, port, namespace),
     lastCopyOf: lastCopyOf(key.name, reader),
+    drainWaitsFor: isDraining ? volumesOn(key.name, reader) : [],
     vacatedPods: reader
       .list(KINDS.Pod, { namespace, labels: { [LABELS.vacated]: "true" } })
       .map(({ metadata }) => metadata.name)

@@ -261,6 +261,32 @@ describe("a target with the last current copy of a volume", () => {
   });
 });
 
+it("a drain names the volumes that it waits for, until their copies have left", async () => {
+  async function copiesAreOn(name: string, ...targets: readonly string[]): Promise<void> {
+    const copies = targets.map((target) => ({ target, state: "Out" }));
+    const owner = name === "retained" ? {} : { volume: { namespace: "shop", name } };
+    world.server.userApply(RAWSTOR_MAP, {
+      apiVersion: "rawstor.io/v1alpha1",
+      kind: "RawstorMap",
+      metadata: { name },
+      spec: { epoch: 2, policy: { copies: 1, minCopies: 1 }, copies, ...owner },
+    } as KubeObject);
+    await world.settled();
+  }
+  const waits = () => conditionOf("Drained")?.message.split("; ")[1];
+  await becomeReady();
+  world.port.say({ ...observed.seen.status, ...world.port.status, objects: 4 });
+  for (const name of ["a", "b", "c", "retained"]) await copiesAreOn(name, KEY.name, "other");
+  expect(waits()).toBeUndefined();
+  world.server.userApply(OST_TARGET, targetWith({ maintenance: "Drain" }));
+  await world.settled();
+  expect(waits()).toBe("the drain waits for retained, shop/a, shop/b and 1 more");
+  for (const name of ["a", "b", "retained"]) await copiesAreOn(name, "other");
+  expect(waits()).toBe("the drain waits for shop/c");
+  await copiesAreOn("c", "other");
+  expect(conditionOf("Drained")?.message).toBe("4 objects are on it");
+});
+
 it("a target shows the snapshots of its current copies, also of deleted volumes", async () => {
   await becomeReady();
   const owned = { volume: { namespace: "shop", name: "data" } };

@@ -6,7 +6,7 @@ import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
 import { defineController, index, KINDS, watch } from "#controllers/runtime/index.ts";
 
-import { dependentsWatch, MAPS_BY_LAST_COPY } from "./dependents.ts";
+import { dependentsWatch, MAPS_BY_COPY, MAPS_BY_LAST_COPY } from "./dependents.ts";
 import { served, unserved } from "./fields.ts";
 import { finalize } from "./plan/finalize.ts";
 import { observe, TARGET, targetsOf } from "./observe.ts";
@@ -69,7 +69,7 @@ export function ostTargetController(defaults: TargetDefaults, port: TargetPort):
             .map((target) => ({ namespace: "", name: target.metadata.name })),
       }),
     ],
-    indexes: [index(MAPS_BY_LAST_COPY)],
+    indexes: [index(MAPS_BY_COPY), index(MAPS_BY_LAST_COPY)],
     sources: [{ start: (wake) => port.start((name) => wake({ namespace: "", name })) }],
     permissions: permissions(defaults.namespace),
     served,

@@ -2,7 +2,7 @@
 import { cutText } from "#api/base/index.ts";
 import { HOSTNAME_LABEL, conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { OstTargetStatus } from "#api/rawstor/v1alpha1/index.ts";
-import { effectiveOstTarget, effectiveTopology } from "#api/rawstor/v1alpha1/index.ts";
+import { effectiveTopology } from "#api/rawstor/v1alpha1/index.ts";
 import { ostPorts, type OstStatus } from "#api/workload/rawstor/ost.ts";
 import { present, warningsOf, type Warning } from "#controllers/objects/index.ts";
 
@@ -192,13 +192,17 @@ function registered(plan: TargetPlan): ConditionDraft {
 
 const VOLUMES_NAMED_MAX = 3;
 
+function volumesText(volumes: readonly string[]): string {
+  const more = volumes.length - VOLUMES_NAMED_MAX;
+  const names = volumes.slice(0, VOLUMES_NAMED_MAX).join(", ");
+  return more > 0 ? `${names} and ${more} more` : names;
+}
+
 function lastCopy({ lastCopyOf = [] }: Observed): readonly ConditionDraft[] {
   if (lastCopyOf.length === 0) return [];
-  const more = lastCopyOf.length - VOLUMES_NAMED_MAX;
-  const names = lastCopyOf.slice(0, VOLUMES_NAMED_MAX).join(", ");
   const message =
     "its pod is not evicted or restarted until these volumes have another current copy: " +
-    (more > 0 ? `${names} and ${more} more` : names);
+    volumesText(lastCopyOf);
   return [{ type: conditions.LAST_COPY, status: "True", reason: REASONS.Degraded, message }];
 }
 
@@ -209,8 +213,9 @@ function drained(observed: Observed): ConditionDraft {
   }
   const { objects } = observed.seen.status;
   const count = objects === 1 ? "1 object is on it" : `${objects} objects are on it`;
-  const isDrained = objects > 0 && effectiveOstTarget(observed.target.spec).maintenance === "Drain";
-  const message = isDrained ? `${count}; copies of volumes are being moved away` : count;
+  const { drainWaitsFor = [] } = observed;
+  const isWaiting = objects > 0 && drainWaitsFor.length > 0;
+  const message = isWaiting ? `${count}; the drain waits for ${volumesText(drainWaitsFor)}` : count;
   return { type, status: objects === 0 ? "True" : "False", reason: REASONS.Observed, message };
 }
 

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
 import type { MapCopy, OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { changeMap, type MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import type { MapStore } from "./maps.ts";
@@ -19,7 +20,8 @@ const TARGETS = ["lost", "a", "b", "c", "new"].map((name) => {
     status: name === "lost" ? "False" : "True",
     lastTransitionTime: 0,
   };
-  return { metadata: { name }, status: { conditions: [ready] } } as unknown as OstTarget;
+  const status = { conditions: [ready], incarnation: "disk" };
+  return { metadata: { name }, status } as unknown as OstTarget;
 });
 
 interface Volume {
@@ -50,6 +52,11 @@ class World {
       get: (id: string) => this.#maps.get(id),
       list: () => [...this.#maps.values()],
       targets: () => TARGETS,
+      change: (id: string, change: MapChange) => {
+        const outcome = changeMap(this.specOf(id), change);
+        if (outcome.kind === "changed") this.write(id, outcome.spec);
+        return Promise.resolve(this.specOf(id));
+      },
       report: () => Promise.resolve(),
       watch: (listener: (id: string) => void) => ((this.#notify = listener), () => undefined),
     } as unknown as MapStore;
@@ -70,6 +77,18 @@ class World {
     const spec = { sizeBytes, epoch: 1, policy, copies };
     this.#maps.set(id, { metadata: { name: id }, spec } as unknown as RawstorMap);
     this.todo.set(id, seconds);
+    this.#notify(id);
+  }
+
+  specOf(id: string): RawstorMap["spec"] {
+    return (this.#maps.get(id) as RawstorMap).spec;
+  }
+
+  /** Stores a new version of the map, as a change or a report of progress does. */
+  write(id: string, spec = this.specOf(id)): void {
+    const map = this.#maps.get(id) as RawstorMap;
+    const resourceVersion = `${map.metadata.resourceVersion ?? ""}w`;
+    this.#maps.set(id, { ...map, metadata: { ...map.metadata, resourceVersion }, spec });
     this.#notify(id);
   }
 
@@ -195,4 +214,37 @@ it("volumes without a running copy do not delay the fencing of others", async ()
   for (const id of [...ids, "mirrored"]) world.revoke(id);
   await jest.advanceTimersByTimeAsync(1_000);
   expect(world.fenced).toEqual(["mirrored"]);
+});
+
+const WRITER = { holder: "writer", node: "n", epoch: 1 };
+
+it.each([
+  ["is immutable and needs a repair", ["immutable"], true, "disk", true],
+  ["is immutable and has lost a disk", ["immutable"], false, "former", true],
+  ["is immutable and whole", ["immutable"], false, "disk", false],
+  ["is mutable", [], true, "former", false],
+])("the client of a volume is silent, and the volume %s", async (...row) => {
+  const [, features, needsRepair, disk, isSealed] = row;
+  world.add("a", { left: 1, seconds: 2 });
+  if (!needsRepair) world.todo.clear();
+  const copies = world.specOf("a").copies.map((copy) => ({ ...copy, disk }));
+  world.write("a", { ...world.specOf("a"), copies, features, lease: WRITER });
+  await jest.advanceTimersByTimeAsync(59_000);
+  expect(world.specOf("a").lease).toEqual(WRITER);
+  await jest.advanceTimersByTimeAsync(7_000 + DUE_MS);
+  const spec = world.specOf("a");
+  expect([spec.features?.includes("sealed"), spec.lease === undefined, world.started]).toEqual([
+    isSealed,
+    isSealed,
+    isSealed && needsRepair ? ["a"] : [],
+  ]);
+});
+
+it("a writer that reports progress keeps its immutable volume", async () => {
+  world.add("a", { left: 1, seconds: 2 });
+  for (let count = 0; count < 20; count++) {
+    world.write("a", { ...world.specOf("a"), features: ["immutable"], lease: WRITER });
+    await jest.advanceTimersByTimeAsync(30_000);
+    expect(world.specOf("a").lease).toEqual(WRITER);
+  }
 });

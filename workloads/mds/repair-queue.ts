@@ -17,8 +17,8 @@ import { runningCopiesOf } from "./target-health.ts";
  */
 const REPAIR_DELAY_MS = 30_000;
 /**
- * How long a map may stay unchanged under another mds instance's lease before that instance's
- * repair counts as abandoned.
+ * How long a map may stay unchanged under a lease before the holder's repair counts as abandoned.
+ * The holder is another mds instance, or the writer of an immutable volume.
  */
 const PEER_REPAIR_TIMEOUT_MS = 60_000;
 const OFFSET_MAX_MS = 5_000;

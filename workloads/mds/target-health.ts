@@ -1,4 +1,4 @@
-// Whether a storage target is down, according to the Ready condition of its OstTarget.
+// Whether a storage target is down or has lost its disk, according to the status of its OstTarget.
 import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 
@@ -18,6 +18,17 @@ export function runningCopiesOf(
   spec: RawstorMapSpec,
 ): readonly MapCopy[] {
   return copiesIn(spec, "Current").filter(({ target }) => downForMs(maps, target) === undefined);
+}
+
+/**
+ * Whether the target of a current replica serves another disk now. The operator marks that replica
+ * as out only while the volume has no lease.
+ */
+export function hasLostDisk(maps: Pick<MapStore, "targets">, spec: RawstorMapSpec): boolean {
+  return copiesIn(spec, "Current").some(({ target: name, disk }) => {
+    const target = maps.targets().find(({ metadata }) => metadata.name === name);
+    return disk !== undefined && disk !== (target?.status?.incarnation ?? disk);
+  });
 }
 
 /** A repair does not try to connect to a target that has not been ready for this long. */

@@ -3,6 +3,7 @@
 // it without leader election, so each step must be safe to repeat and to run concurrently.
 import { backoffMs, errorMessage, PlatformError, type Logger } from "#api/base/index.ts";
 import type { MapCopy, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { isImmutable } from "#api/workload/rawstor/volume/immutable-volume.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";
 import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
@@ -13,7 +14,7 @@ import { isMissing, uidOf, type MapStore } from "./maps.ts";
 import type { Clones, Repairs, TargetObjects } from "./ports.ts";
 import { RepairQueue } from "./repair-queue.ts";
 import { followingChangeOf, laterIdsOf, STRIPE_POLL_MS, waitsForLaterStripes } from "./stripes.ts";
-import { runningCopiesOf } from "./target-health.ts";
+import { hasLostDisk, runningCopiesOf } from "./target-health.ts";
 import { assertNotAhead } from "./witnesses.ts";
 
 /**
@@ -214,12 +215,20 @@ export class Worker {
     return undefined;
   }
 
-  /** The repair of a volume if it is due. A repair that is due later requeues the volume. */
+  /**
+   * The repair of a volume if it is due. A repair that is due later requeues the volume. The client
+   * of a volume in use repairs it, but no client succeeds the writer of an immutable volume. If that
+   * writer leaves the work undone, the volume is sealed, and then repaired like any unused one.
+   */
   #repairStep(map: RawstorMap): Step | undefined {
     const id = nameOf(map);
     const queue = this.#repairQueue;
-    const isUsed = map.spec.lease !== undefined && map.spec.lease.background !== true;
-    if (isUsed || !this.#repairs.needs(map.spec, id)) {
+    const { spec } = map;
+    const isUsed = spec.lease !== undefined && spec.lease.background !== true;
+    const hasWork = isUsed
+      ? isImmutable(spec) && (this.#repairs.needs(spec, id) || hasLostDisk(this.#maps, spec))
+      : this.#repairs.needs(spec, id);
+    if (!hasWork) {
       queue.forget(id);
       return undefined;
     }
@@ -229,6 +238,7 @@ export class Worker {
       this.#requeueAfter(id, waitMs);
       return undefined;
     }
+    if (isUsed) return { lane: this.#lanes.fence, run: () => this.#seal(id) };
     const demotedMs = queue.demotedForMs(map, nowMs);
     if (demotedMs > 0) this.#requeueAfter(id, demotedMs);
     return { lane: queue.lane, ...queue.placeOf(map, nowMs), run: () => queue.run(map) };
@@ -325,6 +335,12 @@ export class Worker {
     if (await this.#fencing.step(map, performance.now())) {
       this.#log.info("a node is fenced off", { volume, node: map.spec.revocation?.node });
     } else this.#requeueAfter(volume, FENCE_POLL_MS);
+  }
+
+  /** Safe even if the writer still runs: only the takeover of the repair fences it. */
+  async #seal(volume: string): Promise<void> {
+    await this.#maps.change(volume, { kind: "seal" });
+    this.#log.warn("a volume is sealed, because its writer does not repair it", { volume });
   }
 
   /** Whether a replica is retired and out, and its target is either ready or has been deleted. */

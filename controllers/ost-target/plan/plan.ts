@@ -88,6 +88,8 @@ export interface Observed {
   readonly othersDown: readonly string[];
   /** Degraded volumes that would stop without this target, sorted. */
   readonly lastCopyOf?: readonly string[];
+  /** The volumes that still have a copy on this target, sorted. Empty unless it is drained. */
+  readonly drainWaitsFor?: readonly string[];
   /** A summary of the snapshots that the target stores. */
   readonly snapshots?: OstTargetStatus["snapshots"];
   /** Set when the target stays down and only deleted volumes wait for it. */

@@ -7,6 +7,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
+import { waitUntil } from "#test/support/wait.ts";
+import { RepairQueue } from "#workloads/mds/repair-queue.ts";
 import { silentLogger as log } from "#workloads/platform/log/index.ts";
 import { openVolume } from "#workloads/rawstor/index.ts";
 import { VolumeConnection } from "#workloads/rawstor/volume-connection.ts";
@@ -134,4 +136,32 @@ it("work goes on without a target, and its stale copy is never returned", async 
     return isSame(bytes, late.subarray(0, end));
   });
   expect(await Promise.all(reads)).not.toContain(false);
+});
+
+it("mds seals and heals a segment that its writer does not repair, and no chunk is lost", async () => {
+  await Promise.all(opened.splice(0).map((segments) => segments.close()));
+  let isDue = false;
+  const due = jest.spyOn(RepairQueue.prototype, "dueInMs");
+  due.mockImplementation(() => (isDue ? 0 : 100));
+  const [mine, name, chunk] = [await open(), newName(), randomBytes(MIB)];
+  const writer = await mine.create(name, 4 * MIB);
+  const spec = () => bed.specOf(writer.id);
+  await bed.targets[0]?.stop();
+  const place = await writer.append(chunk);
+  isDue = true;
+  await waitUntil(() => spec().features?.includes("sealed"), {
+    what: "the seal",
+    deadlineMs: 20_000,
+  });
+  await bed.targets[0]?.start();
+  const isHealed = () => copiesIn(spec(), "Current").length === 3;
+  await waitUntil(isHealed, { what: "the repair", deadlineMs: 60_000 });
+  due.mockRestore();
+  await expect(writer.append(chunk)).rejects.toMatchObject({ code: "SEALED" });
+  // A store that is applied again seals the segment once more.
+  const next = await open();
+  await next.seal(name);
+  for (const target of bed.targets.slice(1)) await target.stop();
+  expect(isSame(await next.read({ name, id: writer.id }, place), chunk)).toBe(true);
+  for (const target of bed.targets.slice(1)) await target.start();
 });

@@ -112,3 +112,36 @@ it("a rebuild that finds no differences still reports its progress", async () =>
   await drain(world);
   expect(reported[0]).toBeLessThan(sizeBytes);
 });
+
+it("a sealed volume moves with every write that its cut-off writer has completed", async () => {
+  for (let seed = 1; seed <= SEEDS; seed += 1) {
+    const dice = new Dice(seed);
+    const world = worldWithCopies(2);
+    const { time, maps, targets } = world;
+    maps.spec = { ...maps.spec, features: ["immutable"] };
+    for (const target of targets) target.delayMs = dice.pick([0, 20, 200]);
+    const writer = await opened(world);
+    maps.cut.add("node-x");
+    const completed: number[] = [];
+    const appending = (async () => {
+      for (let block = 0; ; block += 1) {
+        await writer.write(block * 4096, page(1 + (block % 255)), { sync: true });
+        completed.push(block);
+        await time.sleep(dice.int(50, 500));
+      }
+    })().catch((cause: unknown) => cause);
+    await time.run(time.nowMs + dice.int(2_000, 4_000));
+    maps.change({ kind: "seal" });
+    time.after(dice.int(0, 20_000), () => void maps.cut.delete("node-x"));
+    await time.run(time.nowMs + dice.int(0, 5_000));
+    await soon(world, world.open("mds", undefined, true));
+    await drain(world);
+    expect(await soon(world, appending)).toMatchObject({ code: "RAWSTOR_FENCED" });
+    const repairer = world.users.at(-1)?.volume as RedundantVolume;
+    for (const block of completed) {
+      const [first] = await soon(world, repairer.read(block * 4096, 4096));
+      expect({ seed, block, first }).toEqual({ seed, block, first: 1 + (block % 255) });
+    }
+    expect([completed.length > 0, world.wholeness()]).toEqual([true, []]);
+  }
+}, 60_000);
