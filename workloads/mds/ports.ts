@@ -17,6 +17,8 @@ export interface TargetObjects {
   ): Promise<void>;
   /** The epoch that the target has installed; 0 if it does not know the volume. */
   epoch(copy: MapCopy, volumeId: string): Promise<number>;
+  /** The names of the replica's complete layers. */
+  layers(copy: MapCopy, volumeId: string): Promise<readonly string[]>;
 }
 
 /** Maintains the replicas of volumes that no client has open. */

@@ -248,3 +248,11 @@ it("a writer that reports progress keeps its immutable volume", async () => {
     expect(world.specOf("a").lease).toEqual(WRITER);
   }
 });
+
+it("a retired copy that cannot be deleted does not keep its volume from a repair", async () => {
+  world.add("a", { left: 1, seconds: 2 });
+  const retired = { target: "c", address: "c:1", state: "Out", retiring: true } as const;
+  world.write("a", { ...world.specOf("a"), copies: [...world.specOf("a").copies, retired] });
+  await jest.advanceTimersByTimeAsync(DUE_MS + 60_000);
+  expect(world.started).toEqual(["a"]);
+});

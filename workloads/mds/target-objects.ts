@@ -49,6 +49,11 @@ export function targetObjects(keyOf: (volumeId: string) => Uint8Array): TargetOb
       }),
     epoch: (copy, volumeId) =>
       withTarget(copy, volumeId, async (target) => (await target.record())?.epoch ?? 0),
+    layers: (copy, volumeId) =>
+      withTarget(copy, volumeId, async (target, id) => {
+        const layers = (await target.layers?.list(id)) ?? [];
+        return layers.filter(({ state }) => state === "complete").map(({ name }) => name);
+      }),
     release: (copy, volumeId, confirm) =>
       withTarget(copy, volumeId, async (target, id) => {
         const record = await target.record();

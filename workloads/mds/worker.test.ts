@@ -51,6 +51,7 @@ function setUp(options: { readonly isDeleted?: boolean; readonly fails?: string 
     },
   };
   const objects: TargetObjects = {
+    layers: () => Promise.resolve([]),
     make: ({ target }, volumeId, { sizeBytes }) => {
       if (target === options.fails) return Promise.reject(new Error("no space"));
       log.push(`make ${target} ${volumeId === ID ? sizeBytes : "?"}`);
@@ -123,6 +124,7 @@ it.each([
   let refusals = 1;
   const done = () => Promise.resolve();
   const objects: TargetObjects = {
+    layers: () => Promise.resolve([]),
     make: done,
     epoch: () => Promise.resolve(epoch),
     release: async ({ target }, _id, confirm) => {
@@ -165,6 +167,7 @@ it.each([
   } as unknown as MapStore;
   let confirming: Promise<void> | undefined;
   const objects: TargetObjects = {
+    layers: () => Promise.resolve([]),
     make: done,
     epoch: () => Promise.resolve(1),
     release: (_copy, _id, confirm) => (confirming = confirm(epoch)),
@@ -187,6 +190,8 @@ interface RetiredCopy {
   readonly retiredEpoch?: number;
   /** The answer of the target "b"; 0 if it has no record of the volume. */
   readonly currentEpoch?: number | Error;
+  /** The complete layers of "b". */
+  readonly layers?: readonly string[];
 }
 
 it.each<readonly [string, RetiredCopy, string]>([
@@ -196,6 +201,7 @@ it.each<readonly [string, RetiredCopy, string]>([
   ["the current copy has a newer epoch than the stored map", { currentEpoch: 4 }, "kept"],
   ["no current copy answers", { currentEpoch: new Error("connection refused") }, "kept"],
   ["the current copy has lost its disk", { currentEpoch: 0 }, "kept"],
+  ["the current copy has refused a snapshot", { layers: [] }, "kept"],
   ["the copy that answers is no longer current", { stored: ["Out", "Out"] }, "kept"],
 ])("a retired copy in the cache, while %s", async (_, given, want) => {
   const cached = ["Out", "Current"] as const;
@@ -209,9 +215,10 @@ it.each<readonly [string, RetiredCopy, string]>([
       epoch: 3,
       policy: { copies: 1, minCopies: 1, failureDomain: "Host" },
       copies: [
-        { target: "a", address: "a:1", state: a, retiring: a === "Out" },
+        { target: "a", address: "a:1", state: a, retiring: a === "Out", currentUntilEpoch: 2 },
         { target: "b", address: "b:1", state: b },
       ],
+      snapshots: [{ id: "monday", state: "Ready", layer: "layer", epoch: 2 }],
     },
   });
   const status = { conditions: [{ type: "Ready", status: "True" }] };
@@ -226,6 +233,7 @@ it.each<readonly [string, RetiredCopy, string]>([
   } as unknown as MapStore;
   let confirming: Promise<void> | undefined;
   const objects: TargetObjects = {
+    layers: () => Promise.resolve(given.layers ?? ["layer"]),
     make: () => Promise.resolve(),
     epoch: () =>
       currentEpoch instanceof Error ? Promise.reject(currentEpoch) : Promise.resolve(currentEpoch),

@@ -6,6 +6,7 @@ import type { MapCopy, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { isImmutable } from "#api/workload/rawstor/volume/immutable-volume.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";
+import { readyLayersOn } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
 
 import { Fencing } from "./fencing.ts";
@@ -49,7 +50,7 @@ class OutdatedError extends PlatformError {
 }
 
 /**
- * A retired replica is kept because no current one answers. It is logged but not reported: the
+ * A retired replica is kept because no current one can replace it. It is logged but not reported: the
  * volume's status already shows the outage, and a report would replace that of its client.
  */
 class NoSurvivorError extends PlatformError {
@@ -57,7 +58,9 @@ class NoSurvivorError extends PlatformError {
   override readonly code = "NO_SURVIVOR";
 
   constructor(causes: readonly unknown[]) {
-    super(`no current copy answers: ${causes.map((cause) => errorMessage(cause)).join("; ")}`);
+    super(
+      `no current copy can replace it: ${causes.map((cause) => errorMessage(cause)).join("; ")}`,
+    );
   }
 }
 
@@ -198,11 +201,12 @@ export class Worker {
       return { lane: isBlocked ? lanes.blockedFence : lanes.fence, run: () => this.#fence(map) };
     }
     const retired = map.spec.copies.find((copy) => this.#mayDeleteCopy(copy));
-    if (retired !== undefined) {
-      return { lane: lanes.delete, run: () => this.#deleteCopy(map, retired) };
-    }
+    const deletion = retired && { lane: lanes.delete, run: () => this.#deleteCopy(map, retired) };
+    // A deletion that has failed may be waiting for a repair.
+    if (deletion !== undefined && !this.#failureCounts.has(nameOf(map))) return deletion;
     // The client that fills a clone also repairs it.
-    return map.spec.source === undefined ? this.#repairStep(map) : this.#fillStep(map);
+    const repair = map.spec.source === undefined ? this.#repairStep(map) : this.#fillStep(map);
+    return repair ?? deletion;
   }
 
   /** The filling of a clone if it is due. One that is due later requeues the volume. */
@@ -358,7 +362,7 @@ export class Worker {
     // Reread the map before deleting: the cache may be stale, and the target may hold a new replica
     // of this volume by now.
     const confirm = async (epoch: number): Promise<void> => {
-      const survivor = await this.#findSurvivor(map);
+      const survivor = await this.#findSurvivor(map, readyLayersOn(map.spec, copy.target));
       const stored = await this.#maps.read(id);
       const { spec } = stored;
       const isCurrent = copiesIn(spec, "Current").some(({ target }) => target === survivor.target);
@@ -374,14 +378,21 @@ export class Worker {
   }
 
   /**
-   * Returns target and epoch of a current replica that answers and still has the volume. Without
-   * one, a retired replica must stay: it may be the only one left to promote. The targets are asked
-   * directly, because their Ready condition lags behind a failure.
+   * Returns target and epoch of a current replica that answers, and still has the volume and
+   * `layers`. Without one, a retired replica must stay: it may be the only one left to promote, or
+   * to refill a layer from. The targets are asked directly, because their status lags behind.
    */
-  async #findSurvivor(map: RawstorMap): Promise<{ target: string; epoch: number }> {
+  async #findSurvivor(
+    map: RawstorMap,
+    layers: readonly string[],
+  ): Promise<{ target: string; epoch: number }> {
     const answers = copiesIn(map.spec, "Current").map(async (copy) => {
       const epoch = await this.#objects.epoch(copy, nameOf(map));
       if (epoch === 0) throw new Error(`${copy.target} has no record of the volume`);
+      const complete = layers.length === 0 ? [] : await this.#objects.layers(copy, nameOf(map));
+      if (layers.some((name) => !complete.includes(name))) {
+        throw new Error(`${copy.target} has yet to refill a snapshot`);
+      }
       return { target: copy.target, epoch };
     });
     try {

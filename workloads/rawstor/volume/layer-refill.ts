@@ -1,7 +1,7 @@
 // Fills the layers of a current replica again after its target has refused them, because their
 // journal was damaged (docs/design/layers.md). The replica stays current: its live object is
 // intact.
-import type { MapSnapshot, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { MapCopy, MapSnapshot, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { readyLayers, snapshotsMissingOn } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import type { LayerInfo } from "#workloads/core/rawstor/ost/index.ts";
 
@@ -21,23 +21,23 @@ export function stateIn({ layers }: Listing, name: string): LayerInfo["state"] |
 }
 
 /**
- * Whether a snapshot that no current replica serves is kept for the return of another replica. It
- * is not kept if some replica lacks it, because that replica's rebuild would wait for the snapshot
- * too. The listing of a syncing replica overrules the map, since its disk may be new or damaged as
- * well.
+ * For a snapshot that no current replica serves: the other replicas that have it, and whether the
+ * rebuild of one that lacks it has to wait for them. The listing of a syncing replica overrules the
+ * map, since its disk may be new or damaged as well.
  */
-export function mayReturn(
+export function absentHolders(
   spec: RawstorMapSpec,
   { id, layer = "" }: MapSnapshot,
   syncing: readonly Listing[],
-): boolean {
-  const away = spec.copies.filter(
-    ({ state, retiring }) => state !== "Current" && retiring !== true,
-  );
-  const lacks = (target: string): boolean =>
+): { readonly targets: readonly string[]; readonly isRebuildWaiting: boolean } {
+  const away = spec.copies.filter(({ state }) => state !== "Current");
+  const lacks = ({ target }: MapCopy): boolean =>
     snapshotsMissingOn(spec, target).some((one) => one.id === id) ||
     syncing.some((one) => one.copy.target === target && stateIn(one, layer) !== "complete");
-  return away.length > 0 && !away.some(({ target }) => lacks(target));
+  return {
+    targets: away.filter((copy) => !lacks(copy)).map(({ target }) => target),
+    isRebuildWaiting: away.some((copy) => copy.retiring !== true && lacks(copy)),
+  };
 }
 
 /**

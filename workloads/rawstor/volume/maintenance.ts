@@ -85,7 +85,7 @@ export class Maintenance {
     // another one.
     const dueAtMs = ({ target }: MapCopy): number => this.#failures.get(target)?.untilMs ?? 0;
     const [stale] = copies
-      .filter((copy) => copy.state !== "Current" && copy.retiring !== true)
+      .filter((copy) => copy.state !== "Current" && !this.#isLeaving(copy))
       .filter(({ target }) => this.#isDue(target))
       .sort((a, b) => dueAtMs(a) - dueAtMs(b));
     if (stale !== undefined && this.#copying === undefined) return this.#startRebuild(stale);
@@ -97,8 +97,8 @@ export class Maintenance {
   /** Whether no growth, resync, rebuild or retirement remains. Dirty marks may still be set. */
   get isDone(): boolean {
     const { copies, growToBytes = 0, sizeBytes } = this.#parts.membership.spec;
-    const isInPlace = copies.every(({ state, retiring }) =>
-      retiring === true ? state === "Out" : state === "Current",
+    const isInPlace = copies.every(
+      (copy) => copy.state === (this.#isLeaving(copy) ? "Out" : "Current"),
     );
     return growToBytes <= sizeBytes && isInPlace && this.#parts.resync.isDone;
   }
@@ -207,12 +207,18 @@ export class Maintenance {
     await membership.change({ kind: "grown", holder, sizeBytes: toBytes }, onFailed);
   }
 
+  /** Whether a replica is retiring, and no snapshot waits for its return. */
+  #isLeaving({ target, retiring }: MapCopy): boolean {
+    return retiring === true && !this.#parts.layers.isAwaited(target);
+  }
+
   /**
    * Whether a retiring replica may be left out now. A current one must stay until the policy's
    * number of replicas is current without counting retiring ones.
    */
-  #mayRetire({ state, retiring }: MapCopy): boolean {
-    if (retiring !== true || state === "Out") return false;
+  #mayRetire(copy: MapCopy): boolean {
+    const { state } = copy;
+    if (!this.#isLeaving(copy) || state === "Out") return false;
     const { spec } = this.#parts.membership;
     const others = copiesIn(spec, "Current").filter((one) => one.retiring !== true);
     return state === "Syncing" || others.length >= spec.policy.copies;

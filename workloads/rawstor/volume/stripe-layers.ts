@@ -9,7 +9,7 @@ import { SerialQueue } from "#workloads/platform/serial/index.ts";
 import { RawstorError } from "../errors.ts";
 import { CopyError, type CopyLink } from "./copy-link.ts";
 import { allEnded, currentLayerLinks, LayerLink, mayHaveLayers } from "./layer-link.ts";
-import { mayReturn, refillLayers, stateIn, type Listing } from "./layer-refill.ts";
+import { absentHolders, refillLayers, stateIn, type Listing } from "./layer-refill.ts";
 import { repairLayers } from "./layer-repair.ts";
 import type { Membership } from "./membership.ts";
 import type { Resync } from "./resync.ts";
@@ -18,6 +18,8 @@ import type { VolumeIo } from "./volume-io.ts";
 
 const REVIEW_INTERVAL_MS = 30_000;
 const REVIEW_RETRY_MS = 5_000;
+/** How long a rebuild may wait for the return of the only replicas that have a snapshot. */
+const RETURN_WAIT_MS = 300_000;
 /** How long a snapshot waits for the requests in flight, while later requests wait behind it. */
 const LOCK_TIMEOUT_MS = 10_000;
 
@@ -59,6 +61,11 @@ export class StripeLayers {
    * The epoch in which a review left a refused layer unfilled. A later epoch may bring a source.
    */
   #refillWaitsInEpoch: number | undefined;
+  /**
+   * The replicas that are not current and alone have a snapshot, and since when there are any.
+   * Each review sets it, or resets it if there are none.
+   */
+  #awaited: { readonly targets: readonly string[]; readonly sinceMs: number } | undefined;
   /** The space that was last reported, serialized; undefined before the first report. */
   #reportedSpace: string | undefined;
   /** The links to rebuilt replicas whose live objects are filled. Each rebuild has a new link. */
@@ -82,6 +89,11 @@ export class StripeLayers {
     return (
       !mayHaveLayers(this.spec) || (this.#isReviewed && !this.#isReviewing && !this.#mayRefill)
     );
+  }
+
+  /** Whether the replica has to become current again, even if it is retiring, to refill a layer. */
+  isAwaited(target: string): boolean {
+    return this.#awaited?.targets.includes(target) === true;
   }
 
   get #mayRefill(): boolean {
@@ -257,6 +269,9 @@ export class StripeLayers {
     syncing: readonly Listing[],
   ): Promise<void> {
     const required = readyLayers(listed);
+    const nowMs = this.#parts.membership.options.time.nowMs();
+    const sinceMs = this.#awaited?.sinceMs ?? nowMs;
+    const awaited: string[] = [];
     for (const snapshot of this.spec.snapshots ?? []) {
       const { id, layer = "", state } = snapshot;
       if (state !== "Ready" || !required.includes(layer)) continue;
@@ -269,12 +284,19 @@ export class StripeLayers {
         throw new RawstorError("RAWSTOR_IO", error.message);
       }
       const isRefused = states.includes("filling");
-      if (listings.length === 0 || (isRefused && mayReturn(listed, snapshot, syncing))) continue;
+      if (listings.length === 0) continue;
+      const { targets, isRebuildWaiting } = absentHolders(listed, snapshot, syncing);
+      const isOverdue = isRebuildWaiting && nowMs - sinceMs >= RETURN_WAIT_MS;
+      if (isRefused && targets.length > 0 && !isOverdue) {
+        awaited.push(...targets);
+        continue;
+      }
       const message = isRefused
         ? "a damaged journal has left no copy with its exact content"
         : "no current copy has this snapshot";
       await this.change({ kind: "fail-snapshot", id, message, isLost: true });
     }
+    this.#awaited = awaited.length === 0 ? undefined : { targets: awaited, sinceMs };
   }
 
   /** Fills the layers that current replicas have refused. `epoch` is that of the listings. */

@@ -154,6 +154,12 @@ export function snapshotsMissingOn(spec: RawstorMapSpec, target: string): readon
   );
 }
 
+/** The layers of Ready snapshots that the copy on `target` had when it was last current. */
+export function readyLayersOn(spec: RawstorMapSpec, target: string): string[] {
+  const missing = snapshotsMissingOn(spec, target);
+  return readyLayers({ snapshots: spec.snapshots?.filter((one) => !missing.includes(one)) ?? [] });
+}
+
 /** Marks the snapshots that the copy on `target` lacks as Lost, before its promotion. */
 export function withLossByPromotion(spec: RawstorMapSpec, target: string): RawstorMapSpec {
   const lost = snapshotsMissingOn(spec, target);

@@ -1,13 +1,17 @@
 // Simulates the volume's control plane, which asks for snapshots and deletes them, reads them as a
 // clone does, removes retired copies, and opens the volume while no user has it.
 import { stripeChangeOf } from "#api/workload/rawstor/volume/stripe-handover.ts";
-import { hasSnapshotWork, snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import {
+  hasSnapshotWork,
+  readyLayersOn,
+  snapshotOf,
+} from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import { CHECKSUM_BLOCK_BYTES, type ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 import type { OpenedStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
 
-import { connectSim, type SimClient } from "../sim-target.ts";
+import { connectSim, type SimClient, type SimTarget } from "../sim-target.ts";
 import { sectorsOf } from "./judge.ts";
 import type { SimStripe } from "./stripe.ts";
 import type { SnapshotWorld } from "./world.ts";
@@ -124,14 +128,17 @@ export class ControlPlane {
   }
 }
 
-/** Removes a retired copy as mds does: only while a current copy answers. */
+/** Removes a retired copy as mds does: only while a current copy answers and has its snapshots. */
 function releaseRetired(stripe: SimStripe): void {
   const { maps, holders } = stripe;
   for (const { target: name, state, retiring } of maps.spec.copies) {
     const target = stripe.target(name);
     const isOutdated = target.disk.epoch > maps.spec.epoch || holders.includes(target);
     if (state !== "Out" || retiring !== true || target.isDown || isOutdated) continue;
-    if (holders.every(({ isDown }) => isDown)) continue;
+    const layers = readyLayersOn(maps.spec, name);
+    const canReplace = ({ isDown, disk }: SimTarget): boolean =>
+      !isDown && layers.every((layer) => disk.chain.find(layer)?.state === "complete");
+    if (!holders.some(canReplace)) continue;
     target.disk.wipe();
     maps.change({ kind: "forget", target: name });
   }

@@ -1,6 +1,7 @@
 // Layers that a target has refused after damage to its journal.
 import { expect, it } from "@jest/globals";
 
+import { ControlPlane } from "./control.ts";
 import { Script } from "./script.ts";
 
 /** Two snapshots, and a write after each. */
@@ -102,6 +103,40 @@ it("a surplus copy is retired only after it has refilled the refused layers", as
   expect(await script.faults()).toEqual([]);
   expect([script.stateOf("old"), script.stateOf("new")]).toEqual(["Ready", "Ready"]);
   await script.until(() => maps.trouble === undefined);
+});
+
+it.each([1_000, 20_000, 100_000])(
+  "a retiring copy that is away for %i ms returns to refill the refused layers",
+  async (awayMs) => {
+    const script = await withSnapshots(1);
+    const { maps } = script.first;
+    script.addCopy();
+    await script.until(() => script.copyStateOf("c0") === "Current");
+    await script.pass(2_000);
+    damageJournal(script, "a0");
+    void new ControlPlane(script.world, script.dice).runMds();
+    script.first.target("c0").crash(awayMs, true);
+    maps.change({ kind: "retire", target: "c0" });
+    for (let count = 0; count < 5; count += 1) await script.write(count * 150, 2);
+    await script.until(() => script.copyStateOf("c0") === undefined);
+    expect([script.stateOf("old"), script.stateOf("new")]).toEqual(["Ready", "Ready"]);
+    expect(isRefilled(script, "a0")).toBe(true);
+    expect(await script.faults()).toEqual([]);
+  },
+);
+
+it.each([
+  ["returns soon", 60_000, "Ready"],
+  ["stays away", 3_600_000, "Lost"],
+])("a rebuild needs refused layers from a copy that %s", async (_name, awayMs, want) => {
+  const script = await withSnapshots(2);
+  script.first.target("b0").crash(awayMs, false);
+  await script.write(5);
+  damageJournal(script, "a0");
+  script.addCopy();
+  await script.pass(200_000);
+  await script.until(() => script.copyStateOf("c0") === "Current");
+  expect([script.stateOf("old"), script.stateOf("new")]).toEqual([want, want]);
 });
 
 it.each(["refused layers", "a damaged block"])(
