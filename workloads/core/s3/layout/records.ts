@@ -39,6 +39,8 @@ export interface BucketSettings {
   readonly versioning?: Versioning;
   /** Versions are removed this many days after they stopped being current, as are lone markers. */
   readonly noncurrentExpiryDays?: number;
+  /** Objects whose keys begin with one of these can be read without a signature. */
+  readonly publicPrefixes?: readonly string[];
 }
 
 /**
