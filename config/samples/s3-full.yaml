@@ -70,6 +70,8 @@ spec:
       maxAgeSeconds: 600
   quota: 100Gi
   expiryDays: 30
+  versioning: Enabled
+  noncurrentExpiryDays: 7
   publicPrefixes: [images/]
   damagePage: 1
   deletionPolicy: Delete

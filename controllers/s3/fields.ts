@@ -20,10 +20,12 @@ export const BUCKET_SERVED: readonly string[] = [
   "damagePage",
   "deletionPolicy",
   "expiryDays",
+  "noncurrentExpiryDays",
   "publicPrefixes",
   "quota",
   "store",
+  "versioning",
 ];
 
 /** Served fields of S3Key. */
-export const KEY_SERVED: readonly string[] = ["buckets", "store"];
+export const KEY_SERVED: readonly string[] = ["buckets", "protectVersions", "store"];

@@ -75,17 +75,32 @@ export interface S3BucketSpec {
    */
   readonly publicPrefixes?: readonly S3KeyPrefix[];
   /**
-   * Uploads are refused once the objects are this large in all. Usage comes from the store's
-   * hourly scan, so the bucket can grow beyond it in between. Default: no limit.
+   * Uploads are refused once the objects, with all their versions, are this large. Usage comes from
+   * the store's hourly scan, so the bucket can grow beyond it in between. Default: no limit.
    */
   readonly quota?: Quantity;
   /**
-   * Objects are deleted this many days after they were written. Default: never.
+   * Objects are deleted this many days after they were written; with versioning, they get a delete
+   * marker. Default: never.
    *
    * @minimum 1
    * @maximum 36500
    */
   readonly expiryDays?: Int32;
+  /**
+   * Enabled: a write or delete keeps the previous object as a version. Suspended: it replaces the
+   * version null and keeps the others. Without the field, the bucket keeps the state that it has.
+   * Once a bucket has had versioning, its store cannot return to a release without it. Default: off.
+   */
+  readonly versioning?: S3Versioning;
+  /**
+   * A version is deleted for good this many days after it was replaced or deleted, and a delete
+   * marker of that age once it hides no version. Needs versioning. Default: never.
+   *
+   * @minimum 1
+   * @maximum 36500
+   */
+  readonly noncurrentExpiryDays?: Int32;
   /**
    * Retain: when this object is deleted, the bucket stays with its objects and settings, for a
    * later S3Bucket of this name and namespace. Delete: all objects are deleted; if the store is
@@ -99,6 +114,9 @@ export interface S3BucketSpec {
    */
   readonly damagePage?: Int32;
 }
+
+/** The versioning of a bucket, as in S3. */
+export type S3Versioning = "Enabled" | "Suspended";
 
 /**
  * The beginning of object keys, such as images/. The empty string matches every key.
@@ -177,8 +195,12 @@ export interface S3BucketStatus extends StatusBase {
    * @maxLength 64
    */
   readonly id?: string;
-  /** Its objects at the store's last scan. */
+  /** The versioning that the store applies; absent if the bucket has never had any. */
+  readonly versioning?: S3Versioning;
+  /** Its current objects at the store's last scan. The bytes include old versions. */
   readonly usage?: S3UsageStatus;
+  /** Its old versions and delete markers at that scan; absent if there were none. */
+  readonly noncurrent?: S3UsageStatus;
   /** When that scan began. `usage` may lack all later changes. */
   readonly lastScanAt?: Time;
   /** Its objects that cannot be read; absent if none is known. */
@@ -212,6 +234,12 @@ export interface S3DamagedObject {
    * @maxLength 1024
    */
   readonly key: string;
+  /**
+   * Its version; absent for an object from before versioning. Versions are listed after those.
+   *
+   * @maxLength 64
+   */
+  readonly versionId?: string;
   /**
    * Corrupt: some bytes are damaged in every current copy. Missing: a segment does not exist.
    * Unavailable: targets are down, and the object returns with them.

@@ -48,6 +48,12 @@ export interface S3KeySpec {
    * @x-kubernetes-list-map-keys ["name"]
    */
   readonly buckets: readonly S3BucketAccess[];
+  /**
+   * In buckets with versioning, the key can destroy nothing: it may not delete a version or a
+   * delete marker, replace the version null while versioning is suspended, or change or remove a
+   * tag. Default false.
+   */
+  readonly protectVersions?: boolean;
 }
 
 /** The access of a key to one bucket. */

@@ -17,7 +17,7 @@
 //
 // An error has the body S3AdminError. Calls that need the index answer 503 while it is empty or
 // down, never 404. Deleting a bucket deletes its objects.
-import type { S3DamagedObject } from "../../rawstor/v1alpha1/index.ts";
+import type { S3DamagedObject, S3Versioning } from "../../rawstor/v1alpha1/index.ts";
 
 import type { S3JournalReport, S3RecoveryReport } from "./s3-journal.ts";
 
@@ -123,6 +123,9 @@ export interface S3BucketSettings {
   readonly cors: readonly S3CorsSettings[];
   readonly quotaBytes?: number;
   readonly expiryDays?: number;
+  /** If it is absent, the bucket keeps the state that it has. */
+  readonly versioning?: S3Versioning;
+  readonly noncurrentExpiryDays?: number;
   readonly publicPrefixes?: readonly string[];
 }
 
@@ -132,8 +135,12 @@ export interface S3BucketReport {
   readonly id: string;
   /** The settings exactly as the last PUT stored them. */
   readonly settings: S3BucketSettings;
+  /** Absent if the bucket has never had versioning. */
+  readonly versioning?: S3Versioning;
   /** The bucket's usage at the last scan; absent before the first. */
   readonly usage?: S3Usage;
+  /** The old versions and delete markers at that scan; absent if there were none. */
+  readonly noncurrent?: S3Usage;
   /** When the scan that counted `usage` began. */
   readonly scannedMs?: number;
   /** Absent if no object is known to be unreadable. */
@@ -161,6 +168,7 @@ export interface S3KeySettings {
   /** The namespace of the S3Key. */
   readonly owner: string;
   readonly grants: readonly S3Grant[];
+  readonly protectVersions?: boolean;
 }
 
 /** A recorded key. */

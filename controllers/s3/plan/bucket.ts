@@ -138,6 +138,9 @@ function refusalOf({ spec }: S3Bucket): Halt | undefined {
     return refused("spec.quota", `${quota} counts fractions of a byte; use a unit such as Mi`);
   }
   if (typeof quota === "number" && quota < 0) return refused("spec.quota", "use 0 or more");
+  if (spec.noncurrentExpiryDays !== undefined && spec.versioning === undefined) {
+    return refused("spec.noncurrentExpiryDays", "set spec.versioning too, or remove this field");
+  }
   const pattern = publicPrefixes.findIndex((prefix) => /^\/|\*$/.test(prefix));
   if (pattern >= 0) {
     const message =
@@ -167,6 +170,8 @@ function settingsOf({ metadata, spec }: Stored<S3Bucket>): S3BucketSettings {
     ),
     quotaBytes: spec.quota === undefined ? undefined : bytesOf(spec.quota),
     expiryDays: spec.expiryDays,
+    versioning: spec.versioning,
+    noncurrentExpiryDays: spec.noncurrentExpiryDays,
     publicPrefixes: spec.publicPrefixes?.length === 0 ? undefined : spec.publicPrefixes,
   });
 }

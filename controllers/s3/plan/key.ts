@@ -57,7 +57,12 @@ export function planKey(observed: ObservedKey): KeyPlan {
   if (recorded.kind === "unknown") return { trouble: recorded, calls: [] };
   const { namespace: owner = "", uid } = key.metadata;
   const decided = key.spec.buckets.map((_, at) => grantOf(observed, recorded.value, at));
-  const settings = { owner, grants: decided.filter((one) => "bucketId" in one) };
+  const grants = decided.filter((one) => "bucketId" in one);
+  // The field is left out if it is false, because older gateways refuse it.
+  const settings =
+    key.spec.protectVersions === true
+      ? { owner, grants, protectVersions: true }
+      : { owner, grants };
   const report = recorded.value.key;
   const calls: S3Call[] = [];
   if (!isSameJson(settings, report?.settings)) {

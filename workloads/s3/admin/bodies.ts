@@ -13,6 +13,7 @@ const where =
 
 const text = where((value) => typeof value === "string");
 const count = where((value) => Number.isSafeInteger(value) && Number(value) >= 0);
+const days = where((value) => Number.isSafeInteger(value) && Number(value) > 0);
 const flag = where((value) => typeof value === "boolean");
 
 function optional(check: Check): Check {
@@ -54,11 +55,14 @@ const CHECKS = {
       }),
     ),
     quotaBytes: optional(count),
-    expiryDays: optional(where((value) => Number.isSafeInteger(value) && Number(value) > 0)),
+    expiryDays: optional(days),
+    versioning: optional(where((value) => value === "Enabled" || value === "Suspended")),
+    noncurrentExpiryDays: optional(days),
     publicPrefixes: optional(listOf(text)),
   }),
   key: recordOf({
     owner: text,
+    protectVersions: optional(flag),
     grants: listOf(
       recordOf({
         bucket: text,

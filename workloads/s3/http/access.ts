@@ -18,7 +18,8 @@ export async function grantedBucket(
 ): Promise<Bucket> {
   const bucket = await call.store.getBucket(name);
   if (bucket === undefined) throw new S3Error("NoSuchBucket", `The bucket ${name} does not exist.`);
-  if (isGranted(call, bucket, access)) return bucket;
+  const { protectVersions } = call.accessKey;
+  if (isGranted(call, bucket, access)) return { ...bucket, protectVersions };
   throw new S3Error(
     "AccessDenied",
     `The key lacks ${access} access to the bucket ${name}. Grant it in the S3Key.`,

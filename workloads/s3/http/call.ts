@@ -51,10 +51,18 @@ export interface Answer {
 export class S3Error extends PlatformError {
   override readonly name = "S3Error";
   readonly code: S3ErrorCode;
+  /** Further headers of the answer. */
+  readonly headers: Readonly<Record<string, string>>;
 
-  constructor(code: S3ErrorCode, message: string, cause?: unknown) {
+  constructor(
+    code: S3ErrorCode,
+    message: string,
+    cause?: unknown,
+    headers: S3Error["headers"] = {},
+  ) {
     super(message, { cause });
     this.code = code;
+    this.headers = headers;
   }
 }
 

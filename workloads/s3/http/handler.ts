@@ -204,7 +204,8 @@ async function serve(front: Front, request: IncomingMessage, exchange: Exchange)
       const fields = { requestId, operation: progress.operation, path, error: errorReasons(cause) };
       front.log[status === 500 ? "error" : "warn"]("S3 request failed", fields);
     }
-    await exchange.send({ status, body: renderError(refusal, requestId) });
+    const headers = cause instanceof S3Error ? cause.headers : {};
+    await exchange.send({ status, headers, body: renderError(refusal, requestId) });
   } finally {
     front.requests -= 1;
     for (const release of progress.held) release();

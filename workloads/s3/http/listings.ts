@@ -1,5 +1,6 @@
 // The listings of a bucket: objects in three forms, uploads and parts.
 import { utf8Decode } from "#api/base/index.ts";
+import { NULL_VERSION } from "#workloads/core/s3/layout/entries.ts";
 import type { Xml, XmlChildren } from "#workloads/core/s3/protocol/index.ts";
 import {
   checkKeyLength,
@@ -10,6 +11,7 @@ import {
 
 import type { Bucket, Listing, ListRequest, ObjectInfo } from "../store/object-store.ts";
 import { STORE_LIMITS } from "../store/object-store.ts";
+import { versionIdRefusal } from "../store/refusals.ts";
 import { accepted, documentAnswer, documentTime, S3Error, type Answer, type Call } from "./call.ts";
 import { digestFields } from "./digests.ts";
 import { uploadRefOf } from "./multipart.ts";
@@ -136,23 +138,36 @@ function tokenOf(after: string): string {
   return Buffer.from(after).toString("base64url");
 }
 
-/** ListObjectVersions. Each object has the one version `null`. */
+/** ListObjectVersions. Without versioning, each object has the one version `null`. */
 export async function listVersions(call: Call, bucket: Bucket): Promise<Answer> {
   const { query } = call.head;
   const asked = askedOf(call, "max-keys", query.get("key-marker"));
-  const page = await pageOf(call, bucket, asked);
-  const version = [field("VersionId", "null"), field("IsLatest", true)];
+  const afterId = query.get("version-id-marker") || undefined;
+  accepted(versionIdRefusal(afterId));
+  if (afterId !== undefined && asked.request.after === "") {
+    throw new S3Error("InvalidArgument", "version-id-marker needs a key-marker.");
+  }
+  const page = await call.store.listVersions(bucket, asked.request, afterId);
+  const { owner } = bucket.settings;
+  const versions = page.items.map(({ key, versionId, isLatest, modifiedMs, object }) => {
+    const version = [field("VersionId", versionId), field("IsLatest", isLatest)];
+    if (object) return element("Version", [...objectFields(asked, object, owner), ...version]);
+    return element("DeleteMarker", [
+      asked.keyField("Key", key),
+      field("LastModified", documentTime(modifiedMs)),
+      element("Owner", ownerFields(owner)),
+      ...version,
+    ]);
+  });
   return documentAnswer("ListVersionsResult", [
     field("Name", bucket.name),
     asked.keyField("KeyMarker", asked.request.after),
-    field("VersionIdMarker", query.get("version-id-marker") ?? ""),
+    field("VersionIdMarker", afterId ?? ""),
     asked.keyField("NextKeyMarker", page.next?.after),
-    field("NextVersionIdMarker", page.next && "null"),
+    field("NextVersionIdMarker", page.next && (page.next.versionId ?? NULL_VERSION)),
     field("MaxKeys", asked.request.limit),
     ...pageFields(call, asked, page),
-    ...page.items.map((info) =>
-      element("Version", [...objectFields(asked, info, bucket.settings.owner), ...version]),
-    ),
+    ...versions,
     ...prefixElements(asked, page),
   ]);
 }

@@ -21,9 +21,8 @@ import type { Bucket, Digests, PartInfo, UploadInfo, UploadRef } from "../store/
 import { badChecksum, payloadOf, readDocument, requestBody, storedPayloadOf } from "./body.ts";
 import { accepted, documentAnswer, documentTime, S3Error, type Answer, type Call } from "./call.ts";
 import { algorithmOf, checksumHeaders, digestFields } from "./digests.ts";
-import { expirationHeaders } from "./lifecycle.ts";
 import { writingBytes } from "./memory.ts";
-import { copiedBody, openSource, writeConditionsOf } from "./writes.ts";
+import { copiedBody, createdHeaders, openSource, writeConditionsOf } from "./writes.ts";
 
 /** The upload that the request names. */
 export function uploadRefOf({ address, head }: Call): UploadRef {
@@ -75,15 +74,16 @@ export async function uploadPart(call: Call, bucket: Bucket): Promise<Answer> {
 export async function uploadPartCopy(call: Call, bucket: Bucket): Promise<Answer> {
   const number = accepted(parsePartNumber(call.head.query.get("partNumber")));
   const upload = await openUpload(call, bucket);
-  const { object } = await openSource(call);
+  const { object, headers } = await openSource(call);
   const wanted = call.head.headers.get("x-amz-copy-source-range");
   const range = accepted(parseCopyRange(wanted, object.info.sizeBytes));
   const body = copiedBody(call, object, range, algorithmOf(upload.checksum));
   const part = accepted(await call.store.putPart(bucket, upload, number, body));
-  return documentAnswer("CopyPartResult", [
+  const answer = documentAnswer("CopyPartResult", [
     field("LastModified", documentTime(part.modifiedMs)),
     ...digestFields(part),
   ]);
+  return { ...answer, headers };
 }
 
 /** Handles the S3 operation AbortMultipartUpload. */
@@ -115,7 +115,7 @@ export async function completeUpload(call: Call, bucket: Bucket): Promise<Answer
     ...digestFields(info),
     field("ChecksumType", info.checksum?.type),
   ]);
-  return { ...answer, headers: expirationHeaders(bucket, info) };
+  return { ...answer, headers: createdHeaders(bucket, info) };
 }
 
 function checkParts(call: Call, listed: readonly ListedPart[], stored: readonly PartInfo[]): void {

@@ -6,7 +6,7 @@ import { renderTextDocument, type Operation } from "#workloads/core/s3/protocol/
 import type { Bucket } from "../store/object-store.ts";
 import { grantedBucket } from "./access.ts";
 import { corsRules, createBucket, listBuckets, privateAcl } from "./buckets.ts";
-import { documentAnswer, S3Error, type Answer, type Call } from "./call.ts";
+import { S3Error, type Answer, type Call } from "./call.ts";
 import { lifecycleRules } from "./lifecycle.ts";
 import { listObjects, listObjectsV2, listParts, listUploads, listVersions } from "./listings.ts";
 import {
@@ -18,6 +18,7 @@ import {
 } from "./multipart.ts";
 import { getObject, openObject } from "./reads.ts";
 import { deleteTags, putTags, tagsAnswer } from "./tags.ts";
+import { confirmVersioning, versionHeaders, versioningAnswer } from "./versioning.ts";
 import { copyObject, deleteObject, deleteObjects, putObject } from "./writes.ts";
 
 type Run = (call: Call, bucket: Bucket) => Answer | Promise<Answer>;
@@ -38,7 +39,8 @@ const IN_BUCKET: Readonly<Record<Exclude<SignedInHead, "ListBuckets" | "CreateBu
     status: 200,
     body: renderTextDocument("LocationConstraint", S3_REGION),
   }),
-  GetBucketVersioning: () => documentAnswer("VersioningConfiguration", []),
+  GetBucketVersioning: (_call, bucket) => versioningAnswer(bucket),
+  PutBucketVersioning: confirmVersioning,
   GetBucketAcl: (_call, bucket) => privateAcl(bucket),
   GetBucketPolicy: () => {
     throw new S3Error("NoSuchBucketPolicy", "The bucket has no policy.");
@@ -50,12 +52,12 @@ const IN_BUCKET: Readonly<Record<Exclude<SignedInHead, "ListBuckets" | "CreateBu
   GetObject: getObject,
   HeadObject: getObject,
   GetObjectAcl: async (call, bucket) => {
-    await openObject(call, bucket, call.address.key);
+    await openObject(call, bucket);
     return privateAcl(bucket);
   },
   GetObjectTagging: async (call, bucket) => {
-    const { info } = await openObject(call, bucket, call.address.key);
-    return tagsAnswer(info.tags);
+    const { info } = await openObject(call, bucket);
+    return { ...tagsAnswer(info.tags), headers: versionHeaders(bucket, info) };
   },
   PutObjectTagging: putTags,
   DeleteObjectTagging: deleteTags,

@@ -1,4 +1,5 @@
 // GetObject and HeadObject, with conditions, ranges and single parts.
+import { NULL_VERSION } from "#workloads/core/s3/layout/entries.ts";
 import type { ByteRange } from "#workloads/core/s3/protocol/index.ts";
 import {
   judgeConditions,
@@ -8,26 +9,42 @@ import {
 } from "#workloads/core/s3/protocol/index.ts";
 
 import type { Bucket, OpenObject } from "../store/object-store.ts";
+import { versionIdRefusal } from "../store/refusals.ts";
 import { accepted, S3Error, type Answer, type Call } from "./call.ts";
 import { checksumHeaders } from "./digests.ts";
 import { expirationHeaders } from "./lifecycle.ts";
 import { readingBytes } from "./memory.ts";
+import { deletedHeaders, versionHeaders } from "./versioning.ts";
 
 /** The part of a call that a read needs. A public read has no signer. */
 type Read = Pick<Call, "head" | "address" | "store" | "reserve">;
 
-/** Opens the current version of the object. Throws NoSuchKey. */
-export async function openObject(call: Read, bucket: Bucket, key: string): Promise<OpenObject> {
-  const object = await call.store.open(bucket, key);
-  if (object === undefined) throw new S3Error("NoSuchKey", "The key does not exist.");
-  return object;
+/** Opens the object that the request names, or a copy's source. Throws why there is none. */
+export async function openObject(
+  call: Read,
+  bucket: Bucket,
+  source?: { readonly key: string; readonly versionId?: string },
+): Promise<OpenObject> {
+  const { key } = source ?? call.address;
+  const versionId = source ? source.versionId : call.head.query.get("versionId");
+  accepted(versionIdRefusal(versionId));
+  const object = await call.store.open(bucket, key, versionId);
+  if (object !== undefined) return object;
+  const marker = await call.store.findMarker(bucket, key, versionId);
+  const headers = marker && deletedHeaders({ versionId: marker.versionId, isMarker: true });
+  if (versionId === undefined || (versionId === NULL_VERSION && bucket.versioning === undefined)) {
+    throw new S3Error("NoSuchKey", "The key does not exist.", undefined, headers);
+  }
+  if (marker === undefined) throw new S3Error("NoSuchVersion", "The version does not exist.");
+  const code = source === undefined ? "MethodNotAllowed" : "InvalidRequest";
+  throw new S3Error(code, "The version is a delete marker.", undefined, headers);
 }
 
 /** GetObject, or HeadObject if the method is HEAD. */
 export async function getObject(call: Read, bucket: Bucket): Promise<Answer> {
   const { head } = call;
   const overrides = accepted(parseOverrides(head.query));
-  const object = await openObject(call, bucket, call.address.key);
+  const object = await openObject(call, bucket);
   const { info } = object;
   const verdict = judgeConditions(head.headers, "", info);
   if (verdict === "failed") {
@@ -36,6 +53,7 @@ export async function getObject(call: Read, bucket: Bucket): Promise<Answer> {
   const headers: Record<string, string> = {
     etag: `"${info.etag}"`,
     "last-modified": new Date(info.modifiedMs).toUTCString(),
+    ...versionHeaders(bucket, info),
   };
   const stored = [...info.headers, ...overrides];
   if (verdict === "notModified") {
@@ -46,7 +64,7 @@ export async function getObject(call: Read, bucket: Bucket): Promise<Answer> {
   headers["content-type"] = "binary/octet-stream";
   for (const [name, value] of stored) headers[name] = value;
   if (info.tags !== undefined) headers["x-amz-tagging-count"] = String(info.tags.length);
-  Object.assign(headers, expirationHeaders(bucket, info));
+  if (!head.query.has("versionId")) Object.assign(headers, expirationHeaders(bucket, info));
   const isPart = head.query.has("partNumber");
   const range = isPart
     ? rangeOfPart(call, object)

@@ -5,6 +5,7 @@ import { element, field, parseTagDocument } from "#workloads/core/s3/protocol/in
 import type { Bucket } from "../store/object-store.ts";
 import { payloadOf, readDocument } from "./body.ts";
 import { accepted, documentAnswer, type Answer, type Call } from "./call.ts";
+import { versionHeaders } from "./versioning.ts";
 
 /** The answer of GetObjectTagging and GetBucketTagging. */
 export function tagsAnswer(tags: ObjectTags = []): Answer {
@@ -17,12 +18,19 @@ export function tagsAnswer(tags: ObjectTags = []): Answer {
 /** PutObjectTagging replaces all tags. */
 export async function putTags(call: Call, bucket: Bucket): Promise<Answer> {
   const tags = accepted(parseTagDocument(await readDocument(call, payloadOf(call))));
-  accepted(await call.store.replaceTags(bucket, call.address.key, tags));
-  return { status: 200 };
+  return { status: 200, headers: await replaceTags(call, bucket, tags) };
 }
 
 /** DeleteObjectTagging removes all tags. */
 export async function deleteTags(call: Call, bucket: Bucket): Promise<Answer> {
-  accepted(await call.store.replaceTags(bucket, call.address.key, []));
-  return { status: 204 };
+  return { status: 204, headers: await replaceTags(call, bucket, []) };
+}
+
+async function replaceTags(
+  { store, address, head }: Call,
+  bucket: Bucket,
+  tags: ObjectTags,
+): Promise<Record<string, string>> {
+  const info = await store.replaceTags(bucket, address.key, tags, head.query.get("versionId"));
+  return versionHeaders(bucket, accepted(info));
 }

@@ -3,13 +3,13 @@ import type { ByteRange, ChecksumAlgorithm } from "#workloads/core/s3/protocol/i
 import {
   element,
   field,
+  isRefusal,
   judgeConditions,
   parseAlgorithm,
   parseCopySource,
   parseDeleteDocument,
   parseStoredHeaders,
   parseTagHeader,
-  refuse,
   unquoted,
 } from "#workloads/core/s3/protocol/index.ts";
 
@@ -27,6 +27,7 @@ import { algorithmOf, checksumHeaders, digestFields } from "./digests.ts";
 import { expirationHeaders } from "./lifecycle.ts";
 import { copyingBytes, writingBytes } from "./memory.ts";
 import { openObject } from "./reads.ts";
+import { deletedHeaders, newVersionHeaders, versionHeaders } from "./versioning.ts";
 
 /** Parses If-Match and If-None-Match of a write, each with one entity tag or `*`. */
 export function writeConditionsOf({ head }: Call): WriteConditions {
@@ -54,17 +55,34 @@ export async function putObject(call: Call, bucket: Bucket): Promise<Answer> {
 /** The response headers that describe an object that was just uploaded. */
 export function writtenHeaders(bucket: Bucket, info: ObjectInfo): Record<string, string> {
   const etag = `"${info.etag}"`;
-  return { etag, ...checksumHeaders(info.checksum), ...expirationHeaders(bucket, info) };
+  return { etag, ...checksumHeaders(info.checksum), ...createdHeaders(bucket, info) };
+}
+
+/** The response headers of every write that makes an object. */
+export function createdHeaders(bucket: Bucket, info: ObjectInfo): Record<string, string> {
+  return { ...expirationHeaders(bucket, info), ...newVersionHeaders(info) };
+}
+
+/** The source of a copy. */
+export interface Source {
+  readonly bucket: Bucket;
+  readonly object: OpenObject;
+  /** Whether the request names a version of a bucket with versioning. */
+  readonly isVersion: boolean;
+  /** The response headers that name it. */
+  readonly headers: Readonly<Record<string, string>>;
 }
 
 /** The source of a copy, if the caller may read it and its conditions hold. */
-export async function openSource(call: Call): Promise<{ bucket: Bucket; object: OpenObject }> {
+export async function openSource(call: Call): Promise<Source> {
   const { headers } = call.head;
   const address = accepted(parseCopySource(headers.get("x-amz-copy-source") ?? ""));
   const bucket = await grantedBucket(call, address.bucket, "Read");
-  const object = await openObject(call, bucket, address.key);
+  const object = await openObject(call, bucket, address);
   if (judgeConditions(headers, "x-amz-copy-source-", object.info) === "pass") {
-    return { bucket, object };
+    const isVersion = address.versionId !== undefined && bucket.versioning !== undefined;
+    const named = versionHeaders(bucket, object.info, "x-amz-copy-source-version-id");
+    return { bucket, object, isVersion, headers: named };
   }
   throw new S3Error("PreconditionFailed", "A condition on the copy's source does not hold.");
 }
@@ -86,7 +104,7 @@ export function copiedBody(
   return digestedBody(call, pieces(), { bytes: end - start, algorithm });
 }
 
-/** CopyObject. A copy onto itself moves no bytes, unless it asks for another checksum. */
+/** CopyObject. A copy onto itself moves no bytes, unless it makes a version or another checksum. */
 export async function copyObject(call: Call, bucket: Bucket): Promise<Answer> {
   const { head, store, address } = call;
   const directive = directiveOf(call, "x-amz-metadata-directive");
@@ -102,7 +120,7 @@ export async function copyObject(call: Call, bucket: Bucket): Promise<Answer> {
   const kept = algorithmOf(object.info.checksum);
   const isOntoItself = source.bucket.id === bucket.id && object.info.key === address.key;
   const asksChange = asked !== undefined || head.headers.has("x-amz-server-side-encryption");
-  if (isOntoItself && directive === "COPY" && !asksChange) {
+  if (isOntoItself && directive === "COPY" && !asksChange && !source.isVersion) {
     throw new S3Error(
       "InvalidRequest",
       "A copy onto itself requires x-amz-metadata-directive: REPLACE.",
@@ -110,7 +128,7 @@ export async function copyObject(call: Call, bucket: Bucket): Promise<Answer> {
   }
   const body = copiedBody(call, object, { start: 0, end: object.info.sizeBytes }, asked ?? kept);
   const info = accepted(
-    isOntoItself && (asked ?? kept) === kept
+    isOntoItself && (asked ?? kept) === kept && bucket.versioning === undefined
       ? await store.replaceHeaders(bucket, object, headers, conditions, newTags)
       : await store.put(bucket, address.key, body, { headers, tags, conditions }),
   );
@@ -119,7 +137,7 @@ export async function copyObject(call: Call, bucket: Bucket): Promise<Answer> {
     ...digestFields(info),
     field("ChecksumType", info.checksum?.type),
   ]);
-  return { ...answer, headers: expirationHeaders(bucket, info) };
+  return { ...answer, headers: { ...createdHeaders(bucket, info), ...source.headers } };
 }
 
 function directiveOf({ head }: Call, name: string): "COPY" | "REPLACE" {
@@ -130,25 +148,39 @@ function directiveOf({ head }: Call, name: string): "COPY" | "REPLACE" {
 
 /** Handles the S3 operation DeleteObject. */
 export async function deleteObject(call: Call, bucket: Bucket): Promise<Answer> {
-  accepted(await call.store.delete(bucket, call.address.key, writeConditionsOf(call)));
-  return { status: 204 };
+  const { store, address, head } = call;
+  const [conditions, versionId] = [writeConditionsOf(call), head.query.get("versionId")];
+  const deleted = accepted(await store.delete(bucket, address.key, conditions, versionId));
+  return { status: 204, headers: deleted === undefined ? {} : deletedHeaders(deleted) };
 }
 
 /** DeleteObjects. A key that is refused does not stop the others. */
 export async function deleteObjects(call: Call, bucket: Bucket): Promise<Answer> {
   const root = await readDocument(call, payloadOf(call));
   const { quiet, objects } = accepted(parseDeleteDocument(root));
-  const current = objects.filter(({ versionId = "" }) => versionId === "" || versionId === "null");
-  const keys = current.map(({ key, etag }) => ({ key, ifMatch: etag }));
+  const keys = objects.map(({ key, etag, versionId }) => ({
+    key,
+    ifMatch: etag,
+    versionId: versionId || undefined,
+  }));
   const results = await call.store.deleteMany(bucket, keys);
-  const refusals = new Map(current.map((object, index) => [object, results[index]]));
-  const versioned = refuse("NotImplemented", "Versioning is not implemented.");
-  const outcomes = objects.map((object) => {
-    const names = [field("Key", object.key), field("VersionId", object.versionId)];
-    const refusal = refusals.has(object) ? refusals.get(object) : versioned;
-    if (refusal === undefined) return quiet ? undefined : element("Deleted", names);
-    const reason = [field("Code", refusal.refused), field("Message", refusal.message)];
-    return element("Error", [...names, ...reason]);
+  const outcomes = objects.map((object, at) => {
+    const [names, result] = [
+      [field("Key", object.key), field("VersionId", object.versionId)],
+      results[at],
+    ];
+    if (isRefusal(result)) {
+      return element("Error", [
+        ...names,
+        field("Code", result.refused),
+        field("Message", result.message),
+      ]);
+    }
+    const marker =
+      result?.isMarker === true
+        ? [field("DeleteMarker", true), field("DeleteMarkerVersionId", result.versionId)]
+        : [];
+    return quiet ? undefined : element("Deleted", [...names, ...marker]);
   });
   return documentAnswer("DeleteResult", outcomes);
 }

@@ -149,11 +149,12 @@ export class StoreAdmin {
     try {
       const bucket = await this.buckets.read(name);
       if (bucket === undefined) return undefined;
-      const { id, settings } = bucket;
+      const { id, settings, versioning } = bucket;
+      const report = { id, settings, ...(versioning && { versioning }) };
       const value = await this.#context.index.get(usageKey(id));
-      if (value === undefined) return { id, settings };
-      const { objects, bytes, scannedMs } = USAGE.decode(value);
-      return { id, settings, usage: { objects, bytes }, scannedMs };
+      if (value === undefined) return report;
+      const { objects, bytes, noncurrent, scannedMs } = USAGE.decode(value);
+      return { ...report, usage: { objects, bytes }, ...(noncurrent && { noncurrent }), scannedMs };
     } catch (cause: unknown) {
       throw failureOf(cause);
     }

@@ -34,17 +34,20 @@ export function parseAddress(head: RequestHead, domains: readonly string[]): Add
 }
 
 /**
- * The value of x-amz-copy-source: `[/]BUCKET/KEY[?versionId=null]`, percent-encoded. As in a query,
+ * The value of x-amz-copy-source: `[/]BUCKET/KEY[?versionId=ID]`, percent-encoded. As in a query,
  * a plus sign is a space: s5cmd sends it so, and clients send a key's own plus sign as `%2B`.
  */
-export function parseCopySource(value: string): Address | Refusal {
-  const encoded = value.replace(/\?versionId=null$/, "");
+export function parseCopySource(value: string): (Address & { versionId?: string }) | Refusal {
+  const [, encoded = value, versionId] = /^([^?]*)\?versionId=([^?&]*)$/.exec(value) ?? [];
   if (encoded.includes("?")) {
-    return refuse("NotImplemented", "x-amz-copy-source may name no version but null.");
+    return refuse("NotImplemented", "x-amz-copy-source may have no parameter but versionId.");
   }
   const path = uriDecode(encoded.replaceAll("+", " "));
   const source = path === undefined ? undefined : split(path.replace(/^\//, ""));
-  if (isRefusal(source) || (source !== undefined && source.key !== "")) return source;
+  if (isRefusal(source)) return source;
+  if (source !== undefined && source.key !== "") {
+    return versionId === undefined ? source : { ...source, versionId };
+  }
   return refuse("InvalidArgument", "x-amz-copy-source must be BUCKET/KEY, percent-encoded.");
 }
 

@@ -1,5 +1,4 @@
-// The two request documents of S3 that the gateway reads: the keys of DeleteObjects and the parts
-// of CompleteMultipartUpload.
+// The request documents of DeleteObjects, CompleteMultipartUpload and PutBucketVersioning.
 import { checkKeyLength } from "./address.ts";
 import { CHECKSUM_ALGORITHMS, type StatedChecksum } from "./checksum.ts";
 import { unquoted } from "./conditions.ts";
@@ -88,6 +87,16 @@ export function parseCompleteDocument(root: XmlNode): ListedPart[] | Refusal {
     parts.push({ number, etag: unquoted(etag), checksums });
   }
   return parts;
+}
+
+/** Parses the body of PutBucketVersioning. */
+export function parseVersioningDocument(root: XmlNode): "Enabled" | "Suspended" | Refusal {
+  if ((textOf(root, "MfaDelete") ?? "Disabled") !== "Disabled") {
+    return refuse("NotImplemented", "MfaDelete is not implemented; see protectVersions of S3Key.");
+  }
+  const status = root.name === "VersioningConfiguration" ? textOf(root, "Status") : undefined;
+  if (status === "Enabled" || status === "Suspended") return status;
+  return refuse("MalformedXML", "The Status of the versioning must be Enabled or Suspended.");
 }
 
 function textOf(parent: XmlNode, name: string): string | undefined {

@@ -18,7 +18,12 @@ export type { Claim } from "./claim.ts";
 export { judgeConditions, parseCopyRange, parseRange, unquoted } from "./conditions.ts";
 export type { ByteRange } from "./conditions.ts";
 export { corsHeadersOf } from "./cors.ts";
-export { parseCompleteDocument, parseDeleteDocument, parsePartNumber } from "./documents.ts";
+export {
+  parseCompleteDocument,
+  parseDeleteDocument,
+  parsePartNumber,
+  parseVersioningDocument,
+} from "./documents.ts";
 export type { ListedPart } from "./documents.ts";
 export { checkEncryption, encryptionHeadersOf } from "./encryption.ts";
 export { parseFormFields, parseFormHeaders } from "./form-fields.ts";

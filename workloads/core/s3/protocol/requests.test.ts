@@ -62,7 +62,7 @@ describe("a request", () => {
     ],
     ["PUT /abc/k", { "x-amz-write-offset-bytes": "3" }, "NotImplemented"],
     ["PUT /abc/k", { "content-range": "bytes 0-1/9" }, "NotImplemented"],
-    ["DELETE /abc/k?versionId=7", {}, "NotImplemented"],
+    ["DELETE /abc/k?versionId=7", {}, "DeleteObject"],
     ["DELETE /abc/k", { "if-unmodified-since": "x" }, "NotImplemented"],
     ["POST /abc", {}, "PostObject abc "],
     ["PUT /abc/k?x-amz-meta-a=b%0D%0Ac", {}, "InvalidArgument"],

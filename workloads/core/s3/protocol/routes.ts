@@ -37,6 +37,7 @@ const ROUTES = [
   ["ListMultipartUploads", "GET bucket", ["uploads"], UPLOADS],
   ["GetBucketLocation", "GET bucket", ["location"], []],
   ["GetBucketVersioning", "GET bucket", ["versioning"], []],
+  ["PutBucketVersioning", "PUT bucket", ["versioning"], []],
   ["GetBucketAcl", "GET bucket", ["acl"], []],
   ["GetBucketTagging", "GET bucket", ["tagging"], []],
   ["GetBucketCors", "GET bucket", ["cors"], []],
@@ -100,9 +101,6 @@ export function parseOperation(head: RequestHead, address: Address): Operation |
     const noun = unknown.length === 1 ? "parameter" : "parameters";
     const parameters = unknown.length === 0 ? "" : ` with the ${noun} ${unknown.join(", ")}`;
     return refuse("NotImplemented", `${shape}${parameters} is not implemented.`);
-  }
-  if ((query.get("versionId") ?? "null") !== "null") {
-    return refuse("NotImplemented", "Versioning is not implemented; versionId must be null.");
   }
   return closest.operation;
 }
