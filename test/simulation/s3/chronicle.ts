@@ -10,6 +10,9 @@ import { SKEW_MS } from "./tuning.ts";
 const LOSS_MS = 5000;
 const COMPARED = [
   PREFIX.object,
+  PREFIX.version,
+  PREFIX.stack,
+  PREFIX.partOwner,
   PREFIX.part,
   PREFIX.upload,
   PREFIX.uploadToken,

@@ -4,6 +4,7 @@ import { isRefusal, StoreError } from "#workloads/s3/store/index.ts";
 import type {
   Body,
   Bucket,
+  Deleted,
   ObjectInfo,
   ObjectStore,
   OpenObject,
@@ -12,6 +13,7 @@ import type {
   WriteConditions,
 } from "#workloads/s3/store/index.ts";
 
+import { type Target, VersionClients } from "./version-clients.ts";
 import type { World } from "./world.ts";
 
 /** The bucket names. Objects in the second bucket expire. */
@@ -20,13 +22,6 @@ export const BUCKETS = ["main", "brief"] as const;
 const KEYS = ["a", "b", "c", "d/1", "d/2", "e", "f", "g", "h", "i", "\uffee", "\u{1f600}"];
 /** After this time a client stops waiting, and its request goes on unobserved. */
 const PATIENCE_MS = 2000;
-
-/** One request's gateway and target. */
-interface Target {
-  readonly store: ObjectStore;
-  readonly bucket: Bucket;
-  readonly key: string;
-}
 
 interface Upload {
   readonly bucket: Bucket;
@@ -42,6 +37,7 @@ export class Clients {
   acknowledged = 0;
   readonly #world: World;
   readonly #dice: Dice;
+  readonly #versions: VersionClients;
   readonly #uploads: Upload[] = [];
   /** The last ETag that any client was told, by the key in the index. */
   readonly #seen = new Map<string, string>();
@@ -53,12 +49,16 @@ export class Clients {
     { weight: 2, run: (target: Target) => this.#copyOntoItself(target) },
     { weight: 1, run: (target: Target) => this.#list(target) },
     { weight: 8, run: (target: Target) => this.#multipart(target) },
+    { weight: 2, run: (target: Target) => this.#versions.list(target) },
+    { weight: 2, run: (target: Target) => this.#versions.delete(target) },
+    { weight: 2, run: (target: Target) => this.#get(target, this.#versions.open(target)) },
   ];
   #names = 0;
 
   constructor(world: World, dice: Dice) {
     this.#world = world;
     this.#dice = dice;
+    this.#versions = new VersionClients(world, dice);
   }
 
   /** Runs one client, which sends requests until `untilMs`. */
@@ -87,7 +87,8 @@ export class Clients {
     if (world.gateways.length === 0) return;
     const store = dice.pick(world.gateways).store.objects;
     try {
-      const bucket = await store.getBucket(BUCKETS[dice.chance(0.8) ? 0 : 1]);
+      const found = await store.getBucket(BUCKETS[dice.chance(0.8) ? 0 : 1]);
+      const bucket = found && { ...found, protectVersions: dice.chance(0.2) };
       // Half of the requests meet on two keys, and the other keys keep their objects for long.
       const key = dice.pick(dice.chance(0.5) ? KEYS.slice(0, 2) : KEYS);
       if (bucket !== undefined) await dice.weighted(this.#requests).run({ store, bucket, key });
@@ -129,9 +130,12 @@ export class Clients {
   async #write(
     { bucket, key: name }: Target,
     etag: string,
-    send: (conditions: WriteConditions) => Promise<ObjectInfo | Refusal | undefined>,
+    send: (conditions: WriteConditions) => Promise<Deleted | ObjectInfo | Refusal | undefined>,
   ): Promise<void> {
     const key = objectKey(bucket.id, name);
+    const { protectedEtags, bucketIds } = this.#world.judge.versions;
+    // An upload may be completed twice under one ETag, so only PUTs count as protected.
+    if (bucket.protectVersions === true && /^e\d+$/u.test(etag)) protectedEtags.add(etag);
     const choice = this.#dice.pick(etag === "" ? [0, 0, 1] : [0, 0, 0, 1, 2]);
     const expect = [undefined, this.#seen.get(key), ""][choice];
     const finish = this.#world.history.begin("client", key, { kind: "write", value: etag, expect });
@@ -148,7 +152,9 @@ export class Clients {
     } catch (cause: unknown) {
       const code = cause instanceof StoreError ? cause.code : undefined;
       if (code !== "OUTCOME_UNKNOWN") finish();
-      if (code === "FULL" && etag === "") this.#world.violate("full", "a delete found no room");
+      const addsMarker = bucketIds.has(bucket.id) && "index-full" in this.#world.counts;
+      if (code === "FULL" && etag === "" && !addsMarker)
+        this.#world.violate("full", "a delete found no room");
       throw cause;
     }
   }
@@ -181,9 +187,9 @@ export class Clients {
     return text;
   }
 
-  async #get(target: Target): Promise<void> {
+  async #get(target: Target, opening = this.#open(target)): Promise<void> {
     const dice = this.#dice;
-    const object = await this.#open(target);
+    const object = await opening;
     if (object === undefined) return;
     if (dice.chance(0.2)) await this.#world.time.sleep(dice.int(0, 15_000));
     const start = dice.chance(0.7) ? 0 : dice.int(0, object.info.sizeBytes);
@@ -203,7 +209,7 @@ export class Clients {
    */
   async #copyOntoItself(target: Target): Promise<void> {
     const source = await this.#open(target);
-    if (source === undefined) return;
+    if (source === undefined || target.bucket.versioning !== undefined) return;
     await target.store.replaceHeaders(target.bucket, source, [["x-amz-meta-n", this.#newName()]]);
   }
 

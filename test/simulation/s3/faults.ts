@@ -56,6 +56,21 @@ export const DISASTER: Fault = {
   },
 };
 
+/** Turns versioning on or suspends it, while gateways still have the old state in their caches. */
+export const VERSIONING: Fault = {
+  name: "versioning-changed",
+  weight: 4,
+  strike({ hasVersions }, { store: { admin } }, dice) {
+    if (!hasVersions) return false;
+    const name = BUCKETS[dice.chance(0.7) ? 0 : 1];
+    const versioning = dice.chance(0.7) ? "Enabled" : "Suspended";
+    const expiry = dice.chance(0.6) ? { noncurrentExpiryDays: EXPIRY_MS / DAY_MS } : {};
+    return attempt(
+      admin.putBucket(name, { ...settingsOf(name === "brief"), versioning, ...expiry }),
+    );
+  },
+};
+
 /** Damages the newer of two checkpoints on all copies, once in a seed. */
 function damageCheckpoint({ index, disks, counts }: World, _gateway: Gateway, dice: Dice): boolean {
   const value = index.getNow(WRITER_KEY);
@@ -166,4 +181,5 @@ export const FAULTS: readonly Fault[] = [
     strike: (_world, { store: { admin } }, dice) =>
       attempt(admin.putBucket("brief", settingsOf(dice.chance(0.5)))),
   },
+  VERSIONING,
 ];

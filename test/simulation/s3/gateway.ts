@@ -124,7 +124,10 @@ export class Gateway {
     };
     return {
       get: (key) => stalled(key.startsWith(PREFIX.upload), () => world.index.getNow(key)),
-      scan: (scan) => stalled(scan.prefix === PREFIX.part, () => world.index.scanNow(scan)),
+      scan: (scan) =>
+        stalled(scan.prefix === PREFIX.part || scan.prefix === PREFIX.version, () =>
+          world.index.scanNow(scan),
+        ),
       commit: (batch) => {
         const isRacy = batch.remove.some((key) => key.startsWith(PREFIX.object));
         return stalled(isRacy, () => this.#commit(sender, batch));

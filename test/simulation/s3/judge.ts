@@ -4,18 +4,23 @@ import {
   type Chunk,
   liveBucketKey,
   OBJECT,
+  type ObjectEntry,
   objectKey,
   parseObjectKey,
   parsePartKey,
   parseUploadKey,
+  parseVersionKey,
   PART,
   partKey,
   PREFIX,
   SEGMENT,
   segmentKey,
+  stackKey,
   STORE_KEY,
   UPLOAD,
   uploadKey,
+  VERSION,
+  versionKey,
 } from "#workloads/core/s3/layout/entries.ts";
 import type { IndexBatch, IndexEntry } from "#workloads/s3/index/port.ts";
 import { DAY_MS } from "#workloads/s3/sweeper/options.ts";
@@ -24,14 +29,23 @@ import type { SegmentCall } from "#workloads/s3/testing/memory-segments.ts";
 
 import type { Scene, Sender } from "./scene.ts";
 import { RECLAIM_DELAY_MS, SKEW_MS, SWEEPER_TUNING } from "./tuning.ts";
+import { VersionJudge } from "./versions.ts";
 
 type Value = Uint8Array | undefined;
+
+/** The object in an entry of any kind, unless the entry is only a summary. */
+export function objectOf(key: string, value: Value): ObjectEntry | undefined {
+  if (value === undefined) return undefined;
+  if (key.startsWith(PREFIX.version)) return VERSION.decode(value).object;
+  const object = key.startsWith(PREFIX.object) ? OBJECT.decode(value) : undefined;
+  return object?.slot === undefined ? object : undefined;
+}
 
 /** The chunks that an entry of any kind refers to. */
 export function chunksOf(key: string, value: Value): readonly Chunk[] {
   if (value === undefined) return [];
   if (key.startsWith(PREFIX.part)) return PART.decode(value).chunks;
-  const content = key.startsWith(PREFIX.object) ? OBJECT.decode(value).content : undefined;
+  const content = objectOf(key, value)?.content;
   return content?.kind === "chunks" ? content.chunks : [];
 }
 
@@ -42,6 +56,7 @@ export function chunksOf(key: string, value: Value): readonly Chunk[] {
 export class Judge {
   /** Called with the key of each object that a batch sets or removes. */
   readonly watchers = new Set<(key: string, exists: boolean) => void>();
+  readonly versions: VersionJudge;
   readonly #world: Scene;
   /** By segment: the id that the index has recorded; undefined while it has only the name. */
   readonly #recorded = new Map<string, string | undefined>();
@@ -50,6 +65,7 @@ export class Judge {
 
   constructor(world: Scene) {
     this.#world = world;
+    this.versions = new VersionJudge(world);
   }
 
   /** `before` has the previous value of each key that the batch has changed. */
@@ -61,17 +77,20 @@ export class Judge {
     if (sender === "sweeper" && batch.conditions.every(({ key }) => key !== ELECTION_KEY)) {
       world.violate("election", "a batch of the sweeper is not conditional on its election");
     }
+    this.versions.committed(sender, before);
     for (const [key, old] of before) {
       const value = world.index.getNow(key);
       if (key.startsWith(PREFIX.segment) && value !== undefined) this.#segmentSet(key, old, value);
       if (key.startsWith(PREFIX.upload) && sender === "sweeper") this.#uploadRemoved(key, old);
-      if (!key.startsWith(PREFIX.object) && !key.startsWith(PREFIX.part)) continue;
+      if (![PREFIX.object, PREFIX.version, PREFIX.part].some((one) => key.startsWith(one)))
+        continue;
       this.#referencesChanged(sender, key, before, value);
       if (key.startsWith(PREFIX.part)) {
         this.#partChanged(sender, key, old, value);
         continue;
       }
       this.checkObject(key);
+      if (key.startsWith(PREFIX.version)) continue;
       for (const watcher of this.watchers) watcher(key, value !== undefined);
       if (sender === "sweeper" && old !== undefined) this.#objectSwept(key, old, value);
     }
@@ -102,6 +121,11 @@ export class Judge {
 
   /** Checks the restored index, and returns the ETag of each object. */
   restored(): readonly (readonly [string, string])[] {
+    for (const { key } of this.#world.index.entries(PREFIX.version)) {
+      const place = parseVersionKey(key);
+      this.checkObject(key);
+      if (this.#isLive(place.bucketId)) this.versions.checkStack(place.bucketId, place.key);
+    }
     return this.#world.index.entries(PREFIX.object).map(({ key, value }) => {
       this.checkObject(key);
       return [key, OBJECT.decode(value).etag];
@@ -111,9 +135,9 @@ export class Judge {
   /** The disks hold exactly the bytes that belong to the object's ETag, if it exists. */
   checkObject(key: string): void {
     const { index, contents } = this.#world;
-    const value = index.getNow(key);
-    if (value === undefined) return;
-    const { etag, content } = OBJECT.decode(value);
+    const object = objectOf(key, index.getNow(key));
+    if (object === undefined) return;
+    const { etag, content } = object;
     const entries =
       content.kind === "chunks"
         ? [key]
@@ -158,7 +182,10 @@ export class Judge {
   ): void {
     const world = this.#world;
     const old = before.get(key);
-    const had = chunksOf(key, old);
+    const place = key.startsWith(PREFIX.version) ? parseVersionKey(key) : undefined;
+    // An object from before versioning brings its references to the versions.
+    const origin = place && objectKey(place.bucketId, place.key);
+    const had = [...chunksOf(key, old), ...(origin ? chunksOf(origin, before.get(origin)) : [])];
     for (const { segment } of had) this.#usedMs.set(segment.name, world.wallMs);
     if (value === undefined) return;
     for (const { segment, offset } of chunksOf(key, value)) {
@@ -175,6 +202,7 @@ export class Judge {
       if (!wasLive) world.violate("open", `${key} is written to a deleted bucket`);
       return;
     }
+    if (place !== undefined && before.has(stackKey(place.bucketId, place.key))) return;
     world.count("compacted");
     if (old === undefined || meaningOf(key, old) !== meaningOf(key, value)) {
       world.violate("unchanged", `compaction has replaced ${key}, which had changed`);
@@ -187,6 +215,8 @@ export class Judge {
     if (either === undefined) return;
     const part = PART.decode(either);
     this.checkObject(objectKey(part.bucketId, part.key));
+    for (const one of world.index.entries(versionKey(part.bucketId, part.key, "")))
+      this.checkObject(one.key);
     if (value !== undefined) return;
     if (sender === "sweeper") world.count("orphan-removed");
     const upload = uploadKey(part.bucketId, part.key, parsePartKey(key).uploadId);
@@ -247,6 +277,12 @@ function refersTo(name: string, { key, value }: IndexEntry): boolean {
 
 /** Returns an entry's content without the locations of its chunks. */
 function meaningOf(key: string, value: Uint8Array): string {
-  const entry = key.startsWith(PREFIX.part) ? PART.decode(value) : OBJECT.decode(value);
-  return JSON.stringify({ ...entry, chunks: undefined, content: undefined });
+  const entry = key.startsWith(PREFIX.part) ? PART.decode(value) : objectOf(key, value);
+  const version = key.startsWith(PREFIX.version) ? VERSION.decode(value) : undefined;
+  return JSON.stringify({
+    ...entry,
+    of: { ...version, object: undefined },
+    chunks: undefined,
+    content: undefined,
+  });
 }

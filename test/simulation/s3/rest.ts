@@ -2,24 +2,23 @@
 // run.
 import { parseJournalVolumeName } from "#api/workload/s3/s3-journal.ts";
 import {
+  BUCKET,
   needsPart,
-  OBJECT,
-  objectKey,
   objectPrefix,
-  parseObjectKey,
   parsePartKey,
-  PART,
   PREFIX,
   RESERVE_WANTED_KEY,
   SEGMENT,
   USAGE,
   usageKey,
+  VERSION,
+  versionPrefix,
 } from "#workloads/core/s3/layout/entries.ts";
 import { WRITER, WRITER_KEY } from "#workloads/s3/journal/state.ts";
 import { CHUNK_ALIGNMENT_BYTES } from "#workloads/s3/segments/port.ts";
 import { REPORT, REPORT_KEY } from "#workloads/s3/sweeper/records.ts";
 
-import { chunksOf } from "./judge.ts";
+import { chunksOf, objectOf } from "./judge.ts";
 import { SEGMENT_BYTES } from "./tuning.ts";
 import type { World } from "./world.ts";
 
@@ -28,7 +27,13 @@ const JOURNAL_VOLUMES_MAX = 24;
 
 /** Lists the conditions that do not hold yet, as violations. */
 export function unrest(world: World): readonly string[] {
-  return [...journal(world), ...garbage(world), ...usage(world), ...segments(world)];
+  return [
+    ...journal(world),
+    ...garbage(world),
+    ...expired(world),
+    ...usage(world),
+    ...segments(world),
+  ];
 }
 
 function* journal({ index, disks }: World): Generator<string> {
@@ -50,29 +55,55 @@ function isOfJournal(name: string): boolean {
 function* garbage({ index, gateways }: World): Generator<string> {
   const buckets = index.entries(PREFIX.liveBucket).map(({ key }) => key.slice(2));
   const ids = gateways.map(({ store }) => store.placements.gatewayId);
-  for (const { key, value } of index.entries()) {
+  const objects = index.entries().flatMap(({ key, value }) => objectOf(key, value) ?? []);
+  for (const { key } of index.entries()) {
     const [prefix, owner = ""] = [key.slice(0, 2), key.split("/")[1]];
     let isNeeded = prefix !== PREFIX.upload && prefix !== PREFIX.uploadToken;
-    if (prefix === PREFIX.object) isNeeded = buckets.includes(parseObjectKey(key).bucketId);
-    if (prefix === PREFIX.usage) isNeeded = buckets.includes(owner);
+    const ofBuckets: string[] = [PREFIX.object, PREFIX.version, PREFIX.stack, PREFIX.usage];
+    if (ofBuckets.includes(prefix)) isNeeded = buckets.includes(owner);
+    if (prefix === PREFIX.partOwner)
+      isNeeded = objects.some(
+        ({ content }) => content.kind === "parts" && content.uploadId === owner,
+      );
     if (prefix === PREFIX.gateway || prefix === PREFIX.receipt) isNeeded = ids.includes(owner);
     if (prefix === PREFIX.part) {
-      const [part, { uploadId, number }] = [PART.decode(value), parsePartKey(key)];
-      const object = index.getNow(objectKey(part.bucketId, part.key));
-      isNeeded = object !== undefined && needsPart(OBJECT.decode(object), uploadId, number);
+      const { uploadId, number } = parsePartKey(key);
+      isNeeded = objects.some((object) => needsPart(object, uploadId, number));
     }
     if (!isNeeded || key === RESERVE_WANTED_KEY) yield `garbage: ${key} stays`;
+  }
+}
+
+function* expired({ index }: World): Generator<string> {
+  for (const { value } of index.entries(PREFIX.bucket)) {
+    const { id, settings } = BUCKET.decode(value);
+    if (settings.noncurrentExpiryDays === undefined) continue;
+    for (const entry of index.entries(versionPrefix(id))) {
+      const { object, replacedMs } = VERSION.decode(entry.value);
+      if (object === undefined || replacedMs !== undefined) yield `garbage: ${entry.key} stays`;
+    }
   }
 }
 
 function* usage({ index }: World): Generator<string> {
   for (const { key } of index.entries(PREFIX.liveBucket)) {
     const id = key.slice(PREFIX.liveBucket.length);
-    const objects = index.entries(objectPrefix(id)).map(({ value }) => OBJECT.decode(value));
-    const bytes = objects.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    const [objects, versions] = [index.entries(objectPrefix(id)), index.entries(versionPrefix(id))];
+    const sizes = [...objects, ...versions].map(
+      (one) => objectOf(one.key, one.value)?.sizeBytes ?? 0,
+    );
+    const bytes = sizes.reduce((sum, one) => sum + one, 0);
+    const summaries = objects.filter((one) => objectOf(one.key, one.value) === undefined);
     const value = index.getNow(usageKey(id));
     const told = value === undefined ? undefined : USAGE.decode(value);
-    if (told?.objects !== objects.length || told.bytes !== bytes || told.uploadBytes !== 0) {
+    const isNoncurrentExact =
+      (told?.noncurrent?.objects ?? 0) === versions.length - summaries.length;
+    if (
+      !isNoncurrentExact ||
+      told?.objects !== objects.length ||
+      told.bytes !== bytes ||
+      told.uploadBytes !== 0
+    ) {
       yield `usage: ${JSON.stringify(told)} for ${objects.length} objects of ${bytes} bytes`;
     }
   }

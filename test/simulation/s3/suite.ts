@@ -6,7 +6,7 @@ import { Dice } from "#controllers/runtime/testing/simulation/dice.ts";
 
 import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
 import { BUCKETS, Clients } from "./clients.ts";
-import { DISASTER, type Fault, FAULTS, settingsOf } from "./faults.ts";
+import { DISASTER, type Fault, FAULTS, settingsOf, VERSIONING } from "./faults.ts";
 import { unrest } from "./rest.ts";
 import { SEGMENT_BYTES } from "./tuning.ts";
 import type { Weather } from "./scene.ts";
@@ -31,13 +31,15 @@ const WEATHERS: readonly Weather[] = [
 
 /**
  * Runs one seed. In every fifth the disks stay nearly full to the end, no gateway fails, and the
- * disaster follows when the store is at rest. In the others it strikes at a random time.
+ * disaster follows when the store is at rest. In the others it strikes at a random time. In two
+ * of three seeds, buckets get versioning once they have objects.
  */
 export async function simulate(options: SeedOptions): Promise<SeedReport> {
   const { seed, steps = STEPS, traceAll: isTraced = false } = options;
   if (options.bug !== undefined) throw new Error("this simulation has no bugs; see hack/mutants");
   const dice = new Dice(seed);
-  const world = new World(dice.fork(), { hasBackups: dice.chance(0.6), isTraced });
+  const hasVersions = seed % 3 !== 0;
+  const world = new World(dice.fork(), { hasBackups: dice.chance(0.6), hasVersions, isTraced });
   const { time, disks } = world;
   const staysFull = seed % 5 === 0;
   await install(world, dice);
@@ -53,6 +55,7 @@ export async function simulate(options: SeedOptions): Promise<SeedReport> {
     const endMs = time.nowMs + STEP_MS;
     await time.run(time.nowMs + dice.int(0, STEP_MS));
     if (!staysFull) strike(world, dice, dice.weighted(FAULTS));
+    if (step < 2) strike(world, dice, VERSIONING);
     await time.run(endMs);
   }
   world.weather = CALM;

@@ -35,6 +35,8 @@ export class World implements Scene {
   readonly lines: string[] = [];
   readonly counts: Record<string, number> = {};
   readonly hasBackups: boolean;
+  /** Whether buckets may get versioning. */
+  readonly hasVersions: boolean;
   weather = CALM;
   /** The index serves no changes until this time, so the journal falls behind. */
   feedDownUntilMs = 0;
@@ -50,9 +52,17 @@ export class World implements Scene {
   readonly #isTraced: boolean;
   #started = 0;
 
-  constructor(dice: Dice, options: { readonly hasBackups: boolean; readonly isTraced: boolean }) {
+  constructor(
+    dice: Dice,
+    options: {
+      readonly hasBackups: boolean;
+      readonly hasVersions: boolean;
+      readonly isTraced: boolean;
+    },
+  ) {
     this.#dice = dice;
     this.hasBackups = options.hasBackups;
+    this.hasVersions = options.hasVersions;
     this.#isTraced = options.isTraced;
   }
 
