@@ -75,3 +75,14 @@ spec:
   publicPrefixes: [images/]
   damagePage: 1
   deletionPolicy: Delete
+---
+# A key for an application: it writes and deletes objects, but cannot destroy their versions.
+apiVersion: rawstor.io/v1alpha1
+kind: S3Key
+metadata:
+  name: sample-full
+spec:
+  store: sample-full
+  buckets:
+    - { name: sample-full, access: ReadWrite }
+  protectVersions: true

@@ -267,7 +267,11 @@ describe("a bucket", () => {
     });
 
     it.each([
-      ["the store forbids them", () => putStore({ allowPublicReads: false }), "spec.allowPublicReads"],
+      [
+        "the store forbids them",
+        () => putStore({ allowPublicReads: false }),
+        "spec.allowPublicReads",
+      ],
       [
         "its namespace is taken out",
         () => putStore({ ...allowed, allowedNamespaces: [] }),
@@ -290,6 +294,20 @@ describe("a bucket", () => {
       expect(recorded()).toMatchObject({ publicPrefixes: ["img/"], expiryDays: 3 });
       expect(world.condition(BUCKETS, BUCKET, "Stalled")?.message).toContain("publicPrefixes[1]");
     });
+  });
+
+  it("records its versioning, and shows the state that the store applies", async () => {
+    const settle = async (spec: object) => {
+      world.put(BUCKETS, BUCKET, { spec: { store: "main", ...spec } });
+      await world.settle();
+      return world.server.read(BUCKETS, BUCKET)?.status?.versioning;
+    };
+    await applyAll();
+    expect(await settle({ noncurrentExpiryDays: 7 })).toBeUndefined();
+    expect(world.condition(BUCKETS, BUCKET, "Stalled")?.message).toContain("spec.versioning");
+    expect(await settle({ versioning: "Enabled", noncurrentExpiryDays: 7 })).toBe("Enabled");
+    expect(world.index.buckets.get("photos")?.settings.noncurrentExpiryDays).toBe(7);
+    expect(await settle({})).toBe("Enabled");
   });
 
   it("says when its usage was counted", async () => {
@@ -369,6 +387,18 @@ describe("a key", () => {
     await world.settle();
     expect([world.server.read(KEYS, KEY), world.index.keys.size]).toEqual([undefined, 0]);
   });
+
+  it.each([true, false])(
+    "records protectVersions only if it is true (%s)",
+    async (protectVersions) => {
+      await applyAll();
+      world.put(KEYS, KEY, { spec: { ...WRITER, protectVersions } });
+      await world.settle();
+      expect(JSON.stringify([...world.index.keys]).includes("protectVersions")).toBe(
+        protectVersions,
+      );
+    },
+  );
 
   it("repairs its edited Secret", async () => {
     await applyAll();

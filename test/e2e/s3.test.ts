@@ -1,7 +1,7 @@
 // Tests an S3 store from three disks to a bucket, on its own cluster. Five clients work while a
 // gateway is killed and a node is lost and replaced; a collection is restored from the bucket;
-// deleted space returns; and the store serves again from the backup of its index, by the commands
-// of the runbook.
+// deleted space returns; a recursive deletion is undone; and the store serves again from the backup
+// of its index, where another deletion is undone. The commands are those of the runbooks.
 import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -30,6 +30,7 @@ import type { Access, Client, Programs } from "./support/s3/clients.ts";
 import { awsCli, ensurePrograms, openClients, sdkOf } from "./support/s3/clients.ts";
 import { Rounds, type Stored } from "./support/s3/rounds.ts";
 import { describeStores } from "./support/s3/state.ts";
+import { AwsShell, type Mistake } from "./support/s3/undelete.ts";
 import { addTargets } from "./support/targets.ts";
 import { hostAddress, openWorld, type World } from "./support/world.ts";
 
@@ -71,7 +72,9 @@ let access: Access;
 let clients: readonly Client[];
 let rounds: Rounds;
 const stored: Stored[] = [];
-/** The time at which the last upload in `stored` ended. */
+/** Deletions of uploads in `stored`, which are undone after the loss of the index. */
+const mistakes: Mistake[] = [];
+/** The time at which the last upload in `stored` or the last of the mistakes ended. */
 let storedUntilMs: number;
 /** Segments that hold only deleted objects. */
 let garbage: readonly string[];
@@ -330,6 +333,30 @@ step("every segment gets its third copy again, and deleted space returns", async
   expect(counts).toMatchObject({ lost: 0, unknown: 0 });
 });
 
+step("a recursive deletion is undone while the store serves", async () => {
+  const patch = JSON.stringify({ spec: { versioning: "Enabled" } });
+  await world.kube.run("patch", "s3bucket", BUCKET, "--type=merge", "-p", patch);
+  await watch("s3bucket", BUCKET, "jsonpath={.status.versioning}=Enabled");
+  const earlier = stored.find(({ client }) => client.name === "aws-cli");
+  if (earlier === undefined) throw new Error("aws-cli has stored nothing");
+  // The objects of the first upload are null versions, and those of the second have ids.
+  const uploads = [earlier, await rounds.run(earlier.client)];
+  const shell = new AwsShell(programs.aws, access);
+  const deleteAndUndo = async (): Promise<void> => {
+    for (const upload of uploads) {
+      const mistake = await shell.remove(`${upload.prefix}/`);
+      expect(await shell.undo(mistake)).toBeGreaterThanOrEqual(Object.keys(upload.digests).length);
+      await rounds.verify(upload);
+    }
+  };
+  const others = clients.filter(({ name }) => name === "javascript");
+  stored.push(...uploads.slice(1), ...(await rounds.during(others, deleteAndUndo)));
+  for (const { prefix } of uploads) mistakes.push(await shell.remove(`${prefix}/`));
+  storedUntilMs = Date.now();
+  await storeIsWell();
+  await storeIs("Recoverable", "True");
+});
+
 step("the store serves again from the backup of its index", async () => {
   await eventually("a backup that began after the last upload", WAIT_MS, async () => {
     const { lastBackupAt = "" } = await storeStatus();
@@ -354,6 +381,8 @@ step("the store serves again from the backup of its index", async () => {
   expect(await readAccess()).toEqual(access);
   await storeIs("Recoverable", "True");
   say("the index is restored");
+  const shell = new AwsShell(programs.aws, access);
+  for (const mistake of mistakes) expect(await shell.undo(mistake)).toBeGreaterThan(0);
 
   await Promise.all(
     clients.map(async (client) => {

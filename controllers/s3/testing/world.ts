@@ -86,7 +86,8 @@ export class PlayedIndex implements AdminPort {
     if (call.kind === "delete-key") this.keys.delete(call.id);
     if (call.kind !== "put-bucket") return;
     const id = this.buckets.get(call.name)?.id ?? `id-${this.calls.length}`;
-    this.buckets.set(call.name, { id, settings: call.settings });
+    const versioning = call.settings.versioning ?? this.buckets.get(call.name)?.versioning;
+    this.buckets.set(call.name, { id, settings: call.settings, ...(versioning && { versioning }) });
   }
 
   #answer<T>(value: T): Promise<T> {

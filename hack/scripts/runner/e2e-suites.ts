@@ -118,12 +118,13 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
   { name: "stripes", minutes: 5, images: VOLUMES, about: CLAIMS },
   {
     name: "s3",
-    minutes: 9,
+    minutes: 10,
     images: BUCKETS,
     about: [
       "workloads/s3/main.ts",
       "controllers/s3",
       "config/optional/s3",
+      "docs/runbooks/deleted-s3-objects.md",
       "docs/runbooks/lost-s3-index.md",
     ],
     cluster: "own",

@@ -367,7 +367,7 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
   ],
   S3Store: [base("store", sample("sample-full", "S3Store"))],
   S3Bucket: [base("photos", sample("sample-full", "S3Bucket"))],
-  S3Key: [base("writer", sample("photos-writer", "S3Key"))],
+  S3Key: [base("writer", sample("sample-full", "S3Key"))],
 };
 
 /**

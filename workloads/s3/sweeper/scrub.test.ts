@@ -137,3 +137,14 @@ it("repeats a read that was not answered without waiting for a sweep", async () 
   await bed.site.pass(LOOK_MS);
   expect(await bed.total()).toBeUndefined();
 });
+
+it("names a damaged version that is no longer current", async () => {
+  const bed = await start();
+  const { site, store, bucket } = bed;
+  await store.admin.putBucket("pictures", { owner: "shop", cors: [], versioning: "Enabled" });
+  const { versionId } = accepted(await put(store, bucket, "k", BAD));
+  await put(store, bucket, "k", "sound");
+  bed.corrupt();
+  await site.pass(2 * LOOK_MS);
+  expect((await bed.damage())?.items).toEqual([{ key: "k", versionId, cause: "Corrupt" }]);
+});

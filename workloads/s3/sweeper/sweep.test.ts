@@ -1,5 +1,5 @@
 // Single sweeps over the real store, with changes placed at chosen moments of the scan.
-import { afterEach, expect, it } from "@jest/globals";
+import { afterEach, describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
 import { journalVolumeNameOf } from "#api/workload/s3/s3-journal.ts";
@@ -7,7 +7,7 @@ import { objectKey, PREFIX, RESERVE_WANTED_KEY, TOKEN } from "#workloads/core/s3
 import { silentLogger as log } from "#workloads/platform/log/index.ts";
 
 import { SegmentError } from "../segments/port.ts";
-import { isRefusal, openStore, type Store, STORE_TUNING } from "../store/index.ts";
+import { type Deletion, isRefusal, openStore, type Store, STORE_TUNING } from "../store/index.ts";
 import { RoomSearch } from "../store/spares.ts";
 import { type IndexCall, MemoryIndex } from "../testing/memory-index.ts";
 import { MemorySegments } from "../testing/memory-segments.ts";
@@ -360,4 +360,81 @@ it("compaction waits for the room of the segments that the sweep has just delete
   b.time.wallMs += HOUR_MS;
   await b.sweep();
   expect(await room.find("compaction")).toEqual({ kind: "returning" });
+});
+
+describe("with versioning", () => {
+  const enable = (b: Awaited<ReturnType<typeof bed>>, more = {}) =>
+    b.store.admin.putBucket("b", { owner: "o", cors: [], versioning: "Enabled", ...more });
+  /** Another bucket has versioning already, so that the next one does not end the term. */
+  async function versionedBed() {
+    const b = await bed();
+    await b.store.admin.putBucket("other", { owner: "o", cors: [], versioning: "Enabled" });
+    const term = await new Candidate(b.context).campaign();
+    assert(term !== undefined, "the sweeper takes a new term");
+    return { ...b, sweep: () => sweep(b.context, term, false) };
+  }
+
+  it("ends the term in which the first bucket gets it", async () => {
+    const b = await bed();
+    await enable(b);
+    await expect(b.sweep()).rejects.toThrow("no longer the sweeper");
+  });
+
+  it.each([PREFIX.object, PREFIX.version, PREFIX.part])(
+    "keeps earlier objects that are deleted or brought back before the scan of %s",
+    async (prefix) => {
+      const b = await versionedBed();
+      await b.put("small");
+      const upload = await b.objects.createUpload(b.bucket, "parts", { headers: [] });
+      assert(!isRefusal(upload), "the upload is open");
+      await b.objects.putPart(b.bucket, upload, 1, bodyOf("parts"));
+      const request = { parts: [{ number: 1, etag: "parts" }], finish: () => ({ etag: "e" }) };
+      await b.objects.complete(b.bucket, upload, request);
+      await b.store.placements.rotate();
+      const keys = [{ key: "small" }, { key: "parts" }];
+      const undo: Deletion[] = [];
+      b.before(scanOf(prefix), async () => {
+        await enable(b);
+        for (const { key } of keys) {
+          const marker = await b.objects.delete(b.bucket, key);
+          if (!isRefusal(marker)) undo.push({ key, versionId: marker?.versionId });
+        }
+      });
+      const liveBytes = (await b.sweep()).report.liveBytes;
+      expect(liveBytes).toBeGreaterThanOrEqual(SIZE / 2);
+      b.before(scanOf(prefix), () => b.objects.deleteMany(b.bucket, undo));
+      expect((await b.sweep()).report.liveBytes).toBe(SIZE / 2);
+      expect([await b.read("small"), await b.read("parts")]).toEqual(["small", "parts"]);
+    },
+  );
+
+  it("expires an object behind a marker, then the version, and then the marker", async () => {
+    const b = await versionedBed();
+    await b.put("k");
+    await enable(b, { expiryDays: 5, noncurrentExpiryDays: 2 });
+    const after = async (spanMs: number) => {
+      b.time.wallMs += spanMs;
+      await b.sweep();
+      const { usage, noncurrent } = (await b.store.admin.getBucket("b")) ?? {};
+      return [usage?.objects, noncurrent?.objects, usage?.bytes];
+    };
+    expect(await after(5 * DAY_MS - 1)).toEqual([1, undefined, 1]);
+    expect(await after(1)).toEqual([0, 2, 1]);
+    expect(await after(2 * DAY_MS - 1)).toEqual([0, 2, 1]);
+    expect(await after(1)).toEqual([0, 1, 0]);
+    expect(await after(0)).toEqual([0, undefined, 0]);
+  });
+
+  it("keeps an expired version that becomes current before its removal", async () => {
+    const b = await versionedBed();
+    await enable(b, { noncurrentExpiryDays: 1 });
+    await b.put("k");
+    const marker = await b.objects.delete(b.bucket, "k");
+    assert(!isRefusal(marker), "the delete succeeds");
+    b.time.wallMs += DAY_MS;
+    const removes = (call: IndexCall) => call.kind === "commit" && call.batch.remove.length > 0;
+    b.before(removes, () => b.objects.delete(b.bucket, "k", {}, marker?.versionId));
+    await b.sweep();
+    expect(await b.read("k")).toBe("k");
+  });
 });

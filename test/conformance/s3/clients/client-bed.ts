@@ -26,6 +26,7 @@ export interface ClientBed {
   readonly origin: string;
   readonly tlsPort: number;
   readonly s3: S3;
+  readonly admin: StoreAdmin;
   /** A temporary folder, which `close` removes. The segments are in its folder `segments`. */
   readonly folder: string;
   /** The bytes of an object in the bucket `own`. */
@@ -57,6 +58,7 @@ export async function startClientBed({ isEncrypted = true } = {}): Promise<Clien
     origin,
     tlsPort: secure.port,
     s3,
+    admin: store.admin,
     folder,
     read: async (Key) => {
       const { Body } = await s3.getObject({ Bucket: "own", Key });
