@@ -201,13 +201,17 @@ function groupLength(queue: readonly Write[]): number {
   return length;
 }
 
+/** A write that has read two values of one key keeps both conditions, and so fails. */
 function merged(group: readonly Write[]): IndexBatch {
-  const conditions = new Map<string, IndexCondition>();
-  for (const { batch } of group) {
-    for (const condition of batch.conditions) conditions.set(condition.key, condition);
+  const expected = new Map<string, Uint8Array | undefined>();
+  const conditions: IndexCondition[] = [];
+  for (const condition of group.flatMap(({ batch }) => batch.conditions)) {
+    const { key, equals } = condition;
+    if (!expected.has(key) || !isSameValue(expected.get(key), equals)) conditions.push(condition);
+    expected.set(key, equals);
   }
   return {
-    conditions: [...conditions.values()],
+    conditions,
     set: group.flatMap(({ batch }) => batch.set),
     remove: group.flatMap(({ batch }) => batch.remove),
   };

@@ -9,7 +9,16 @@ import {
 } from "#workloads/core/s3/layout/entries.ts";
 
 import type { Bucket, ListRequest, Store } from "./index.ts";
-import { accepted, codeOf, collect, get, put, type Site, startSite } from "./testing/site.ts";
+import {
+  accepted,
+  bodyOf,
+  codeOf,
+  collect,
+  get,
+  put,
+  type Site,
+  startSite,
+} from "./testing/site.ts";
 
 async function configure({ admin, objects }: Store, versioning?: Versioning): Promise<Bucket> {
   await admin.putBucket("pictures", { owner: "shop", cors: [], ...(versioning && { versioning }) });
@@ -72,6 +81,14 @@ it("keeps versions although the writer has seen the bucket without versioning", 
   await put(gateway, outdated, "k", "1");
   await gateway.objects.delete(outdated, "k");
   expect(await versions(gateway, outdated)).toEqual(["k=", "k=1", "k=0*"]);
+});
+
+it("refuses a conditional write whose object is replaced during its upload", async () => {
+  const { gateway, bucket } = await startSite({}, { versioning: "Enabled" });
+  const body = bodyOf("late", () => put(gateway, bucket, "k", "first"));
+  expect(codeOf(await put(gateway, bucket, "k", body, { ifNoneMatch: "*" }))).toBe(
+    "PreconditionFailed",
+  );
 });
 
 it("keeps its versioning if later settings have none", async () => {

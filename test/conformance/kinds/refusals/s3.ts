@@ -64,6 +64,7 @@ export const s3BucketRefusals: readonly Refusal[] = [
   { name: "no store", spec: {}, field: "spec.store" },
   { name: "a URL as the store", spec: { store: "http://main" }, field: "spec.store" },
   { name: "a quota that is none", spec: { store, quota: "1 GB" }, field: "spec.quota" },
+  { name: "versioning as a flag", spec: { store, versioning: true }, field: "spec.versioning" },
   { name: "expiry at once", spec: { store, expiryDays: 0 }, field: "spec.expiryDays" },
   {
     name: "an unknown policy",
