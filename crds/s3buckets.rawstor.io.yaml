@@ -123,7 +123,16 @@ spec:
                     - Retain
                     - Delete
                 expiryDays:
-                  description: "Objects are deleted this many days after they were written. Default: never."
+                  description: "Objects are deleted this many days after they were written; with versioning, they get
+                    a delete marker. Default: never."
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 36500
+                noncurrentExpiryDays:
+                  description: "A version is deleted for good this many days after it was replaced or deleted, and a
+                    delete marker of that age once it hides no version. Needs versioning. Default:
+                    never."
                   type: integer
                   format: int32
                   minimum: 1
@@ -140,9 +149,9 @@ spec:
                   maxItems: 16
                   x-kubernetes-list-type: set
                 quota:
-                  description: "Uploads are refused once the objects are this large in all. Usage comes from the
-                    store's hourly scan, so the bucket can grow beyond it in between. Default: no
-                    limit."
+                  description: "Uploads are refused once the objects, with all their versions, are this large. Usage
+                    comes from the store's hourly scan, so the bucket can grow beyond it in between.
+                    Default: no limit."
                   anyOf:
                     - type: integer
                     - type: string
@@ -155,6 +164,15 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1
                   maxLength: 63
+                versioning:
+                  description: "Enabled: a write or delete keeps the previous object as a version. Suspended: it
+                    replaces the version null and keeps the others. Without the field, the bucket
+                    keeps the state that it has. Once a bucket has had versioning, its store cannot
+                    return to a release without it. Default: off."
+                  type: string
+                  enum:
+                    - Enabled
+                    - Suspended
               required:
                 - store
               x-kubernetes-validations:
@@ -250,6 +268,11 @@ spec:
                             description: Its key.
                             type: string
                             maxLength: 1024
+                          versionId:
+                            description: Its version; absent for an object from before versioning. Versions are listed after
+                              those.
+                            type: string
+                            maxLength: 64
                         required:
                           - cause
                           - key
@@ -291,15 +314,8 @@ spec:
                   type: string
                   format: date-time
                   maxLength: 64
-                observedGeneration:
-                  description: The generation of spec that this status is about; -1 until a controller has seen the
-                    object.
-                  type: integer
-                  format: int64
-                  minimum: -1
-                  maximum: 9007199254740991
-                usage:
-                  description: Its objects at the store's last scan.
+                noncurrent:
+                  description: Its old versions and delete markers at that scan; absent if there were none.
                   type: object
                   properties:
                     bytes:
@@ -317,6 +333,38 @@ spec:
                   required:
                     - bytes
                     - objects
+                observedGeneration:
+                  description: The generation of spec that this status is about; -1 until a controller has seen the
+                    object.
+                  type: integer
+                  format: int64
+                  minimum: -1
+                  maximum: 9007199254740991
+                usage:
+                  description: Its current objects at the store's last scan. The bytes include old versions.
+                  type: object
+                  properties:
+                    bytes:
+                      description: Sum of their sizes.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    objects:
+                      description: Their number.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                  required:
+                    - bytes
+                    - objects
+                versioning:
+                  description: The versioning that the store applies; absent if the bucket has never had any.
+                  type: string
+                  enum:
+                    - Enabled
+                    - Suspended
               default:
                 observedGeneration: -1
           x-kubernetes-validations:

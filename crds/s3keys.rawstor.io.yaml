@@ -69,6 +69,11 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
+                protectVersions:
+                  description: "In buckets with versioning, the key can destroy nothing: it may not delete a version
+                    or a delete marker, replace the version null while versioning is suspended, or
+                    change or remove a tag. Default false."
+                  type: boolean
                 store:
                   description: Name of the S3Store. Immutable.
                   type: string
