@@ -87,6 +87,10 @@ jobs:
     if: vars.NPM_TRUSTED_PUBLISHING == 'true'
     runs-on: ubuntu-24.04
     timeout-minutes: 10
+    strategy:
+      fail-fast: false
+      matrix:
+        file: [oaas-npm.tgz, "oaas-client-*.tgz", "oaas-operator-framework-*.tgz"]
     permissions:
       contents: read
       id-token: write
@@ -94,12 +98,13 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 24
-      - name: Publish the package of the release to npm
+      - name: Publish a package of the release to npm
         env:
+          FILE: ${{ matrix.file }}
           GH_TOKEN: ${{ github.token }}
         run: |
-          gh release download "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --pattern oaas-npm.tgz
-          tar -xzf oaas-npm.tgz
+          gh release download "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --pattern "$FILE" --output npm.tgz
+          tar -xzf npm.tgz
           cd package
           # npm requires the package to name the repository that publishes it.
           npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"

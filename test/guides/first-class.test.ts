@@ -1,6 +1,6 @@
-// docs/guides/first-class.md as its reader follows it, from an empty folder to calls that survive
-// edits; and what `oaas dev` does with files that are broken. The step with a cluster is in
-// test/e2e/oaas.test.ts.
+// docs/guides/first-class.md and projects.md as their reader follows them, from an empty folder to
+// calls that survive edits; and what `oaas dev` does with files that are broken. The step with a
+// cluster is in test/e2e/oaas.test.ts.
 import { execFile } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -14,6 +14,8 @@ import { freePort } from "#test/support/free-ports.ts";
 import { installPackage } from "#test/support/installed-package.ts";
 import { OaasDev, SHELL_ENV } from "#test/support/oaas-dev.ts";
 import { waitUntil } from "#test/support/wait.ts";
+
+import { writeRecipes } from "./recipe-files.ts";
 
 const run = promisify(execFile);
 const ROOT = join(import.meta.dirname, "..", "..");
@@ -29,8 +31,10 @@ beforeAll(async () => {
   await mkdir(folder);
   await installPackage(folder, "oaas");
   port = await freePort();
-  const text = await readFile(join(ROOT, "docs/guides/first-class.md"), "utf8");
-  guide = text.replaceAll("localhost:8080", `localhost:${port}`);
+  const pages = ["first-class", "projects"].map((name) =>
+    readFile(join(ROOT, `docs/guides/${name}.md`), "utf8"),
+  );
+  guide = (await Promise.all(pages)).join("\n").replaceAll("localhost:8080", `localhost:${port}`);
 });
 
 afterAll(async () => {
@@ -78,6 +82,16 @@ it("a new class is the one in the guide, and its types check", async () => {
     filesOf(readBlocks(guide)).get("oaas.yaml"),
   );
   expect(await shell(`node ${join(ROOT, "node_modules/typescript/bin/tsc")} -p .`)).toBe("");
+}, 120_000);
+
+it("the types of the recipes check", async () => {
+  const recipes = join(folder, "recipes");
+  await mkdir(recipes);
+  await writeRecipes(recipes);
+  const settings = { extends: "../tsconfig.json", include: ["*.ts"] };
+  await writeFile(join(recipes, "tsconfig.json"), JSON.stringify(settings));
+  expect(await shell(`node ${join(ROOT, "node_modules/typescript/bin/tsc")} -p recipes`)).toBe("");
+  await rm(recipes, { recursive: true });
 }, 120_000);
 
 it("the examples of the REST reference print what it says", async () => {

@@ -41,8 +41,8 @@ export interface Cleared {
 }
 
 /**
- * Blobs younger than this are never deleted. It far exceeds both the hour in which a name can be
- * written and any clock skew.
+ * Blobs younger than this are never deleted, because an object may still come to refer to them: a
+ * client has an hour to upload a blob and store its name. The rest is a margin for clock skew.
  */
 const YOUNG_MS = 86_400_000;
 /** After a longer pause between two scans, all marks count from the later scan. */

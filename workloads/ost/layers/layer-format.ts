@@ -72,7 +72,10 @@ export class GroupBitmap {
   readonly #bytes: Buffer;
   /** The places of sectors that have changed since `takeChanges`. */
   readonly #changed = new Set<number>();
-  /** Whether a stored sector was damaged. All its groups then count as having a page. */
+  /**
+   * Whether a stored sector of the bitmap was damaged. Its bits are then all set, so that a read
+   * consults the index pages of those groups instead of assuming that the layer holds nothing there.
+   */
   readonly wasDamaged: boolean = false;
 
   /** Adopts the stored bytes, or creates an empty bitmap of this many bytes. */

@@ -49,7 +49,10 @@ export class Tenure {
     this.#journal = journal;
   }
 
-  /** The rank of the volume that this tenure has last begun to create. */
+  /**
+   * The position, in the order of the journal's volumes, of the newest volume that this writer has
+   * asked for. That volume may not exist yet.
+   */
   get lastRank(): Rank {
     return [this.state.term, this.#serial];
   }
