@@ -117,7 +117,7 @@ function publicTrouble({ bucket, store }: ObservedBucket): Trouble | undefined {
  * is held, refused or deleted must not keep more objects public than it may.
  */
 function unpublish(
-  { metadata: { name }, spec: { store } }: S3Bucket,
+  { metadata: { name }, spec: { store } }: Stored<S3Bucket>,
   own: S3BucketReport | undefined,
   kept: readonly string[],
 ): readonly S3Call[] {

@@ -149,6 +149,11 @@ export const suite: Suite = {
     expired: 1500,
     "orphan-removed": 6000,
     "upload-expired": 1500,
+    "version-moved": 800,
+    "version-promoted": 150,
+    "version-expired": 1500,
+    "version-added-by-sweeper": 400,
+    "marker-expired": 400,
   },
   runSeed: simulate,
 };
