@@ -106,6 +106,7 @@ export async function observeStore(
     report,
     revokedKeys: asked.kind === "known" ? asked.value.ids.filter((id) => !wanted.has(id)) : [],
     deletions: asked.kind === "known" ? asked.value.deletions : [],
+    strayPublic: asked.kind === "known" ? asked.value.strayPublic : [],
   };
 }
 
@@ -134,16 +135,41 @@ async function readStore(
   name: string,
   reader: Reader,
   around: Surroundings,
-): Promise<Pick<ObservedStore, "deletions"> & { report: S3StoreReport; ids: readonly string[] }> {
+): Promise<
+  Pick<ObservedStore, "deletions" | "strayPublic"> & {
+    report: S3StoreReport;
+    ids: readonly string[];
+  }
+> {
   const { admin } = around.port;
   const report = await admin.status(name, reader.signal);
-  if (report.index !== "Ready") return { report, ids: [], deletions: [] };
+  if (report.index !== "Ready") return { report, ids: [], deletions: [], strayPublic: [] };
   const deletions: ObservedDeletion[] = [];
   for (const one of deletionsOf(name, reader, around).slice(0, DELETIONS_PER_PASS)) {
     const found = await admin.bucket(name, one.bucket, reader.signal);
     deletions.push({ ...one, exists: found?.id === one.id && found.settings.owner === one.owner });
   }
-  return { report, ids: await admin.keyIds(name, reader.signal), deletions };
+  const strayPublic = await readStrayPublic(name, report, reader, around);
+  return { report, ids: await admin.keyIds(name, reader.signal), deletions, strayPublic };
+}
+
+/** A bucket is read after its S3Bucket was found absent, so it is not one that is being deleted. */
+async function readStrayPublic(
+  store: string,
+  { publicBuckets = [] }: S3StoreReport,
+  reader: Reader,
+  around: Surroundings,
+): Promise<ObservedStore["strayPublic"]> {
+  const isStray = (name: string, namespace: string): boolean =>
+    reader.get(BUCKETS, { namespace, name })?.spec.store !== store &&
+    deletionsOf(store, reader, around).every(({ bucket }) => bucket !== name);
+  const names = publicBuckets.filter(({ name, owner }) => isStray(name, owner));
+  const stray: ObservedStore["strayPublic"][number][] = [];
+  for (const { name } of names.slice(0, DELETIONS_PER_PASS)) {
+    const { settings } = (await around.port.admin.bucket(store, name, reader.signal)) ?? {};
+    if (settings !== undefined) stray.push({ name, settings });
+  }
+  return stray.filter(({ name, settings }) => isStray(name, settings.owner));
 }
 
 function wantedKeyIds(store: Stored<S3Store>, reader: Reader): ReadonlySet<string> {

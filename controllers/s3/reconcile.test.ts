@@ -288,6 +288,27 @@ describe("a bucket", () => {
       expect(world.server.read(BUCKETS, BUCKET)?.metadata.deletionTimestamp).toBeUndefined();
     });
 
+    it("is private again if a restored index has it although its S3Bucket is gone", async () => {
+      const backup = new Map(world.index.buckets);
+      world.server.userDelete(BUCKETS, BUCKET);
+      await world.settle();
+      world.put(BUCKETS, { ...BUCKET, namespace: "other" }, { spec: { store: "main" } });
+      for (const [name, bucket] of backup) world.index.buckets.set(name, bucket);
+      await world.settle();
+      expect(recorded()).toEqual({ owner: "shop", cors: [], expiryDays: 3 });
+    });
+
+    it("is private once its store returns, if it was deleted without a store", async () => {
+      world.server.userDelete(STORES, STORE);
+      await world.settle();
+      world.server.userDelete(BUCKETS, BUCKET);
+      await world.settle();
+      expect(world.server.read(BUCKETS, BUCKET)).toBeUndefined();
+      putStore(allowed);
+      await world.settle();
+      expect(recorded()).toEqual({ owner: "shop", cors: [], expiryDays: 3 });
+    });
+
     it.each(["/js/", "js/*"])("loses a removed prefix although %s is refused", async (prefix) => {
       putBucket({ publicPrefixes: ["img/", prefix], expiryDays: 9 });
       await world.settle();

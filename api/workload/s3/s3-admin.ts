@@ -63,6 +63,8 @@ export interface S3StoreReport {
   readonly scan?: S3ScanReport;
   /** Objects of all buckets that cannot be read; absent if none is known. */
   readonly damagedObjects?: number;
+  /** The buckets that have public prefixes; absent if none has. */
+  readonly publicBuckets?: readonly { readonly name: string; readonly owner: string }[];
   /** Present while the index is Ready, unless the gateway is of a release without a journal. */
   readonly journal?: S3JournalReport;
   /** Present only while the index is Empty. */

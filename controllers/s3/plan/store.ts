@@ -10,7 +10,7 @@ import { conditions, REASONS } from "#api/meta/index.ts";
 import type { OdgmBackup, OdgmCollection, OdgmRestore } from "#api/oaas/v1alpha1/index.ts";
 import type { S3Store, SegmentCounts } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_NAMESPACE, s3Master } from "#api/workload/s3/s3.ts";
-import type { S3StoreReport } from "#api/workload/s3/s3-admin.ts";
+import type { S3BucketSettings, S3StoreReport } from "#api/workload/s3/s3-admin.ts";
 import { haltAt, present, type Halt } from "#controllers/objects/index.ts";
 
 import { RUNBOOK, unknownData, type ObservedDisks } from "./disks.ts";
@@ -61,6 +61,8 @@ export interface ObservedStore {
   readonly revokedKeys: readonly string[];
   /** The next deletions of buckets that were recorded while the store was away. */
   readonly deletions: readonly ObservedDeletion[];
+  /** The next buckets that have public prefixes but no S3Bucket, as after a restore. */
+  readonly strayPublic: readonly { readonly name: string; readonly settings: S3BucketSettings }[];
 }
 
 /** A recorded deletion, and whether the index still has that bucket. */
@@ -128,10 +130,15 @@ function hasHadData({ hasRecord, segments }: ObservedStore): boolean {
   return hasRecord || segments.total > 0;
 }
 
-function indexCalls({ store, backup, report, revokedKeys, deletions }: ObservedStore): S3Call[] {
+function indexCalls(observed: ObservedStore): S3Call[] {
+  const { store, backup, report, revokedKeys, deletions, strayPublic } = observed;
   if (report.kind !== "known" || report.value.index !== "Ready") return [];
   const { name } = store.metadata;
   const calls = revokedKeys.map((id): S3Call => ({ kind: "delete-key", store: name, id }));
+  for (const stray of strayPublic) {
+    const settings = present({ ...stray.settings, publicPrefixes: undefined });
+    calls.push({ kind: "put-bucket", store: name, name: stray.name, settings });
+  }
   for (const { bucket, owner, record, exists } of deletions) {
     if (exists) calls.push({ kind: "delete-bucket", store: name, name: bucket, owner });
     calls.push({ kind: "end-deletion", record });

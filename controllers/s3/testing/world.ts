@@ -54,11 +54,15 @@ export class PlayedIndex implements AdminPort {
     if (this.isCutOff) return Promise.reject(new Error("timeout"));
     const index = this.isDown ? "Unavailable" : this.isInitialized ? "Ready" : "Empty";
     const { backups, scan } = this;
+    const publicBuckets = [...this.buckets]
+      .filter(([, { settings }]) => settings.publicPrefixes !== undefined)
+      .map(([name, { settings }]) => ({ name, owner: settings.owner }));
     return Promise.resolve({
       index,
       ...this.journaling,
       ...(backups && { backups }),
       ...(scan && { scan }),
+      ...(publicBuckets.length > 0 && { publicBuckets }),
     });
   }
 

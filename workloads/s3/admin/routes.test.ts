@@ -40,3 +40,11 @@ it("reports that another gateway cannot store, until it can", async () => {
   site.disks.capacityBytes = Infinity;
   expect(await report()).toEqual({ index: "Ready" });
 });
+
+it("reports the buckets that have public prefixes", async () => {
+  const { site, gateway: store } = await startSite();
+  await store.admin.putBucket("logos", { owner: "web", cors: [], publicPrefixes: [""] });
+  const request = { method: "GET", url: s3AdminPaths.status, body: "" };
+  const page = await adminPage({ index: site.index, store, secretOf: () => "" }, request);
+  expect(JSON.parse(page.body)).toMatchObject({ publicBuckets: [{ name: "logos", owner: "web" }] });
+});

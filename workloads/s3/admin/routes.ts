@@ -136,13 +136,15 @@ async function reportOf({
   const status = await store.admin.status();
   const recovery = status.index === "Empty" ? await journal?.recoveryReport() : undefined;
   if (status.index !== "Ready") return { ...status, ...(recovery && { recovery }) };
-  const [backups, scan, damagedObjects, writeProblem, isSecretWrong] = await Promise.all([
-    readBackups(index),
-    readSweepReport(index),
-    countDamagedObjects(index),
-    store.admin.anyWriteProblem(),
-    store.admin.isSecretWrong(),
-  ]);
+  const [backups, scan, damagedObjects, writeProblem, isSecretWrong, publicBuckets] =
+    await Promise.all([
+      readBackups(index),
+      readSweepReport(index),
+      countDamagedObjects(index),
+      store.admin.anyWriteProblem(),
+      store.admin.isSecretWrong(),
+      store.admin.listPublicBuckets(),
+    ]);
   const passphraseChange = passphrase?.report();
   return {
     index: "Ready",
@@ -153,5 +155,6 @@ async function reportOf({
     ...(scan && { scan }),
     ...(journal && { journal: await journal.report() }),
     ...(damagedObjects > 0 && { damagedObjects }),
+    ...(publicBuckets.length > 0 && { publicBuckets }),
   };
 }

@@ -160,6 +160,15 @@ export class StoreAdmin {
     }
   }
 
+  /** The buckets that have public prefixes. */
+  async listPublicBuckets(): Promise<{ name: string; owner: string }[]> {
+    const entries = await translated(Array.fromAsync(scanAll(this.#context.index, PREFIX.bucket)));
+    return entries.flatMap(({ key, value }) => {
+      const { owner, publicPrefixes } = BUCKET.decode(value).settings;
+      return publicPrefixes === undefined ? [] : { name: key.slice(PREFIX.bucket.length), owner };
+    });
+  }
+
   /** Records the owner and the grants of an access key. */
   async putKey(accessKeyId: string, settings: AccessKeyEntry): Promise<void> {
     assert(isName(accessKeyId), "an access key id has 1 to 128 characters");
