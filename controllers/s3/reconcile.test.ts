@@ -329,6 +329,8 @@ describe("a bucket", () => {
     expect(await settle({ versioning: "Enabled", noncurrentExpiryDays: 7 })).toBe("Enabled");
     expect(world.index.buckets.get("photos")?.settings.noncurrentExpiryDays).toBe(7);
     expect(await settle({})).toBe("Enabled");
+    world.index.isDown = true;
+    expect(await settle({ quota: "1Gi" })).toBe("Enabled");
   });
 
   it("says when its usage was counted", async () => {

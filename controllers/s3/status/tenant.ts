@@ -41,7 +41,7 @@ export function bucketStatus(
       endpoint: own && storeEndpoint(bucket.spec.store, store?.spec.tls),
       // The id is kept while the store is unavailable, because a deletion needs it.
       id: recorded.kind === "known" ? own?.id : lastId,
-      versioning: own?.versioning,
+      versioning: recorded.kind === "known" ? own?.versioning : bucket.status?.versioning,
       usage: own?.usage && { objects: own.usage.objects, bytes: own.usage.bytes },
       noncurrent: own?.noncurrent && {
         objects: own.noncurrent.objects,
