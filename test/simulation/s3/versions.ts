@@ -155,6 +155,11 @@ export class VersionJudge {
     if (!isNamedWell || !isOnTop || namesOf(kept).join() !== namesOf(stayed).join()) {
       world.violate("versions", `${namesOf(old).join()} became ${namesOf(now).join()}`);
     }
+    // Expiry is judged by this time, so it must be that of the replacement.
+    const replaced = kept.find(({ identity }) => identity === old[0]?.identity);
+    if (added !== undefined && replaced !== undefined && replaced.sinceMs < added.sinceMs) {
+      world.violate("versions", `${nameOf(replaced)} ages from before it was replaced`);
+    }
     if (added?.slot !== undefined) world.count(`version-added-by-${sender}`);
     if (old[0]?.slot === undefined && kept[0]?.slot !== undefined) world.count("version-moved");
     for (const gone of without(old, now)) {
