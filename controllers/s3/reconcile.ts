@@ -16,13 +16,7 @@ import {
   STORES,
 } from "./observe.ts";
 import { keyPermissions, storePermissions } from "./permissions.ts";
-import {
-  finalizeBucket,
-  needsFinalizer,
-  planBucket,
-  type BucketPlan,
-  type ObservedBucket,
-} from "./plan/bucket.ts";
+import { finalizeBucket, planBucket, type BucketPlan, type ObservedBucket } from "./plan/bucket.ts";
 import { finalizeKey, planKey, type KeyPlan, type ObservedKey } from "./plan/key.ts";
 import { READ_BACK_MS, type S3Call } from "./plan/model.ts";
 import type { ObservedStore, StoreDefaults, StorePlan } from "./plan/store.ts";
@@ -113,7 +107,7 @@ function bucketController(around: Surroundings): AnyController {
     },
     finalizer: {
       name: FINALIZERS.s3Bucket,
-      needed: needsFinalizer,
+      needed: ({ bucket }) => bucket.spec.deletionPolicy === "Delete",
       finalize: (observed) => finalizeBucket(observed, around.ownNamespace),
       timeoutMs: DELETION_TIMEOUT_MS,
       escapeAnnotation: ANNOTATIONS.abandonRawstor,

@@ -58,8 +58,12 @@ export const STORE_WATCHES: readonly WatchedKind<never>[] = [
     wakes: labelledStore,
     matters: (now, before) => segmentState(now) !== segmentState(before),
   }),
-  // The store polls for public buckets that have no S3Bucket.
-  watch({ kind: BUCKETS }),
+  // The store withdraws the public prefixes of a deleted S3Bucket.
+  watch<S3Bucket>({
+    kind: BUCKETS,
+    wakes: ({ spec }) => [{ namespace: "", name: spec.store }],
+    matters: () => false,
+  }),
   // The store revokes the key of a deleted S3Key.
   watch<S3Key>({
     kind: KEYS,

@@ -1,6 +1,6 @@
 // Plans the next step for a bucket. Pure. The index, not Kubernetes, records who owns a name, so
 // ownership outlasts a retained S3Bucket and its namespace.
-import { FINALIZERS, REASONS } from "#api/meta/index.ts";
+import { REASONS } from "#api/meta/index.ts";
 import type { S3Bucket, S3Store } from "#api/rawstor/v1alpha1/index.ts";
 import type { S3BucketReport, S3BucketSettings } from "#api/workload/s3/s3-admin.ts";
 import { haltAt, present, type Halt } from "#controllers/objects/index.ts";
@@ -63,45 +63,28 @@ export function planBucket(observed: ObservedBucket): BucketPlan {
   return { halt: undefined, own, calls: isSameJson(settings, own?.settings) ? [] : [put] };
 }
 
-/** Whether the deletion of the S3Bucket has to change the index. */
-export function needsFinalizer({ bucket, recorded }: ObservedBucket): boolean {
-  const isPublic =
-    recorded.kind === "known"
-      ? recorded.value?.settings.publicPrefixes !== undefined
-      : bucket.metadata.finalizers?.includes(FINALIZERS.s3Bucket) === true;
-  const { deletionPolicy, publicPrefixes = [] } = bucket.spec;
-  return deletionPolicy === "Delete" || publicPrefixes.length > 0 || isPublic;
-}
-
 /**
- * Deletes the bucket if its policy says so, and otherwise makes it private. If the store cannot be
- * asked, a deletion is recorded in `namespace` for later. An S3Bucket whose status has no id then
- * leaves the index as it is.
+ * Deletes the bucket if its policy says so. If the store cannot be asked, the deletion is recorded
+ * in `namespace` for later. An S3Bucket whose status has no id then leaves the index as it is.
  */
-export function finalizeBucket(observed: ObservedBucket, namespace: string): Ending {
-  const { bucket, recorded } = observed;
+export function finalizeBucket({ bucket, recorded }: ObservedBucket, namespace: string): Ending {
   const { name, namespace: owner = "" } = bucket.metadata;
   const { store, deletionPolicy } = bucket.spec;
-  const waiting = (message: string, calls: readonly S3Call[]): Ending => {
-    const reason = REASONS.Deleting;
-    return { kind: "waiting", reason, message, calls, requeueAfterMs: READ_BACK_MS };
-  };
+  if (deletionPolicy !== "Delete") return { kind: "done" };
   if (recorded.kind === "unknown") {
     const id = bucket.status?.id;
     if (id === undefined) return { kind: "done" };
-    if (deletionPolicy === "Delete") {
-      const record = renderDeletion(store, { bucket: name, id, owner }, namespace);
-      return { kind: "done", children: [record] };
-    }
-    if (observed.store?.spec.allowPublicReads !== true) return { kind: "done" };
-    return waiting(`the bucket cannot be made private yet: ${recorded.message}`, []);
+    const record = renderDeletion(store, { bucket: name, id, owner }, namespace);
+    return { kind: "done", children: [record] };
   }
   if (recorded.value?.settings.owner !== owner) return { kind: "done" };
-  if (deletionPolicy === "Delete") {
-    return waiting("the bucket is being deleted", [{ kind: "delete-bucket", store, name, owner }]);
-  }
-  const calls = unpublish(bucket, recorded.value, []);
-  return calls.length === 0 ? { kind: "done" } : waiting("the bucket is being made private", calls);
+  return {
+    kind: "waiting",
+    reason: REASONS.Deleting,
+    message: "the bucket is being deleted",
+    calls: [{ kind: "delete-bucket", store, name, owner }],
+    requeueAfterMs: READ_BACK_MS,
+  };
 }
 
 function publicTrouble({ bucket, store }: ObservedBucket): Trouble | undefined {
@@ -114,7 +97,7 @@ function publicTrouble({ bucket, store }: ObservedBucket): Trouble | undefined {
 
 /**
  * Withdraws the recorded public prefixes except `kept`, and changes nothing else. An S3Bucket that
- * is held, refused or deleted must not keep more objects public than it may.
+ * is held or refused must not keep more objects public than it may.
  */
 function unpublish(
   { metadata: { name }, spec: { store } }: Stored<S3Bucket>,
