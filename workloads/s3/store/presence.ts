@@ -107,6 +107,7 @@ export class Presence {
         writeProblem: this.#holder.writeProblem(),
         passphraseChange: this.#context.segments.keys?.changeId,
         format: LAYOUT_VERSION,
+        sentMs: this.#context.clock.nowMs(),
       };
       const own = [
         { key: STORE_KEY, equals: marker },

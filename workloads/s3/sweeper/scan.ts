@@ -10,6 +10,7 @@ import {
   BUCKET,
   type BucketEntry,
   type Chunk,
+  GATEWAY,
   liveBucketKey,
   liveValue,
   needsPart,
@@ -82,22 +83,27 @@ interface ScannedPart {
 }
 
 /** Makes one pass and records each bucket's usage. Throws if any entry cannot be read. */
-export function scanIndex(context: SweeperContext, term: Term): Promise<ScanResult> {
-  return new Scan(context, term).run();
+export async function scanIndex(context: SweeperContext, term: Term): Promise<ScanResult> {
+  const heartbeats = await term.all(PREFIX.gateway);
+  const clocksMs = heartbeats.map(({ value }) => GATEWAY.decode(value).sentMs ?? Infinity);
+  return new Scan(context, term, Math.min(...clocksMs)).run();
 }
 
 class Scan {
   readonly #context: SweeperContext;
   readonly #term: Term;
   readonly #startedMs: number;
+  /** The earliest clock of all gateways. Ages count until then, so one wrong clock expires nothing. */
+  readonly #agreedMs: number;
   readonly #buckets = new Map<string, ScannedBucket>();
   readonly #usage = new Map<string, Usage>();
   readonly #liveBytes = new Map<string, number>();
 
-  constructor(context: SweeperContext, term: Term) {
+  constructor(context: SweeperContext, term: Term, othersMs: number) {
     this.#context = context;
     this.#term = term;
     this.#startedMs = context.clock.nowMs();
+    this.#agreedMs = Math.min(this.#startedMs, othersMs);
   }
 
   async run(): Promise<ScanResult> {
@@ -166,7 +172,7 @@ class Scan {
   #judgeUpload({ key, value }: IndexEntry): Verdict {
     const { bucketId, uploadId } = parseUploadKey(key);
     const remove = [key, uploadTokenKey(uploadId)];
-    const ageMs = this.#startedMs - UPLOAD.decode(value).createdMs;
+    const ageMs = this.#agreedMs - UPLOAD.decode(value).createdMs;
     if (ageMs < this.#context.settings.uploadAgeMs) {
       return { removal: this.#ifDeleted(bucketId, remove) };
     }
@@ -224,7 +230,7 @@ class Scan {
   }
 
   #isOlder(sinceMs: number, days = Infinity): boolean {
-    return this.#startedMs - sinceMs >= days * DAY_MS;
+    return this.#agreedMs - sinceMs >= days * DAY_MS;
   }
 
   #countObject(bucketId: string, { sizeBytes, content }: ObjectEntry): void {

@@ -3,7 +3,13 @@ import { afterEach, describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
 import { journalVolumeNameOf } from "#api/workload/s3/s3-journal.ts";
-import { objectKey, PREFIX, RESERVE_WANTED_KEY, TOKEN } from "#workloads/core/s3/layout/entries.ts";
+import {
+  GATEWAY,
+  objectKey,
+  PREFIX,
+  RESERVE_WANTED_KEY,
+  TOKEN,
+} from "#workloads/core/s3/layout/entries.ts";
 import { silentLogger as log } from "#workloads/platform/log/index.ts";
 
 import { SegmentError } from "../segments/port.ts";
@@ -60,6 +66,15 @@ async function bed(expiryDays?: number) {
     context,
     term,
     sweep: () => sweep(context, term, false),
+    /** Moves the clocks of the sweeper and of all heartbeats. */
+    async pass(spanMs: number) {
+      time.wallMs += spanMs;
+      const set = index.entries(PREFIX.gateway).map(({ key, value }) => ({
+        key,
+        value: GATEWAY.encode({ ...GATEWAY.decode(value), sentMs: time.wallMs }),
+      }));
+      await index.commit({ conditions: [], set, remove: [] });
+    },
     put: (key: string, text = key) => objects.put(bucket, key, bodyOf(text), { headers: [] }),
     async read(key: string) {
       const object = await objects.open(bucket, key);
@@ -163,7 +178,7 @@ it("keeps the parts of an upload that is completed between its two reads", async
 it("expires old objects, but not one that is overwritten meanwhile", async () => {
   const b = await bed(1);
   await Promise.all([b.put("a"), b.put("b")]);
-  b.time.wallMs += DAY_MS;
+  await b.pass(DAY_MS);
   b.before(
     (call) => call.kind === "commit" && call.batch.remove.includes(objectKey(b.bucket.id, "b")),
     () => b.put("b", "new"),
@@ -413,7 +428,7 @@ describe("with versioning", () => {
     await b.put("k");
     await enable(b, { expiryDays: 5, noncurrentExpiryDays: 2 });
     const after = async (spanMs: number) => {
-      b.time.wallMs += spanMs;
+      await b.pass(spanMs);
       await b.sweep();
       const { usage, noncurrent } = (await b.store.admin.getBucket("b")) ?? {};
       return [usage?.objects, noncurrent?.objects, usage?.bytes];
@@ -425,13 +440,23 @@ describe("with versioning", () => {
     expect(await after(0)).toEqual([0, undefined, 0]);
   });
 
+  it("expires nothing while only the sweeper's clock is ahead", async () => {
+    const b = await versionedBed();
+    await enable(b, { expiryDays: 30, noncurrentExpiryDays: 30 });
+    await b.put("k", "old");
+    await b.put("k", "new");
+    b.time.wallMs += 365 * DAY_MS;
+    await b.sweep();
+    expect([b.index.entries(PREFIX.version).length, await b.read("k")]).toEqual([2, "new"]);
+  });
+
   it("keeps an expired version that becomes current before its removal", async () => {
     const b = await versionedBed();
     await enable(b, { noncurrentExpiryDays: 1 });
     await b.put("k");
     const marker = await b.objects.delete(b.bucket, "k");
     assert(!isRefusal(marker), "the delete succeeds");
-    b.time.wallMs += DAY_MS;
+    await b.pass(DAY_MS);
     const removes = (call: IndexCall) => call.kind === "commit" && call.batch.remove.length > 0;
     b.before(removes, () => b.objects.delete(b.bucket, "k", {}, marker?.versionId));
     await b.sweep();

@@ -111,6 +111,8 @@ export interface GatewayEntry {
   readonly segments: readonly string[];
   /** Set if the gateway last found no room for a segment, which asks the sweeper for a scan. */
   readonly short: boolean;
+  /** The gateway's clock at this heartbeat. Nothing expires before all gateways' clocks agree. */
+  readonly sentMs?: number | undefined;
   /** Why the gateway can take no upload; absent if it can. */
   readonly writeProblem?: string | undefined;
   /** The `spec.passphraseChange` with which the gateway was started. */
