@@ -108,6 +108,12 @@ export const ANNOTATIONS = {
   deleteData: "rawstor.io/delete-data",
   /** On a RawstorMap with snapshots: the file system of its claim; empty for a raw block volume. */
   fileSystem: "rawstor.io/file-system",
+  /** On a claim: `SNAPSHOT` or `SNAPSHOT/LABEL`. Each new value reverts it to that VolumeSnapshot. */
+  revertTo: "rawstor.io/revert-to",
+  /** On a claim, from the driver: that value, a colon, and the phase of the request. */
+  revertStatus: "rawstor.io/revert-status",
+  /** On a claim, from the driver: the progress of a revert, its safety snapshot, or its failure. */
+  revertMessage: "rawstor.io/revert-message",
   /** On a RawstorMap: mds and the operator leave it and its data alone. */
   paused: "rawstor.io/paused",
   /** On a retained RawstorMap: the namespace whose RawstorVolumes may adopt it. */

@@ -26,6 +26,7 @@ export const REASONS = {
   Draining: "Draining",
   Deleting: "Deleting",
   Resyncing: "Resyncing",
+  Reverting: "Reverting",
   // The spec is refused until the object is edited.
   Invalid: "Invalid",
   Unsupported: "Unsupported",

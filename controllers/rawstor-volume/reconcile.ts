@@ -32,6 +32,7 @@ import type { VolumePort } from "./port.ts";
 import { withSnapshotStatus } from "./snapshot-status.ts";
 import { clonesOfMap } from "./sources.ts";
 import { renderExport } from "./render.ts";
+import { withRevertStatus } from "./revert-status.ts";
 import type { VolumeFields } from "./status.ts";
 import { computeVolumeStatus } from "./stripe-status.ts";
 import { targetWatches } from "./target-watches.ts";
@@ -94,7 +95,10 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
     },
     computeStatus: (observed, next) => {
       const ofData = withSnapshotStatus(observed, computeVolumeStatus(observed, next));
-      return withPassphraseStatus(observed, withExportStatus(observed, ofData));
+      return withPassphraseStatus(
+        observed,
+        withExportStatus(observed, withRevertStatus(observed, ofData)),
+      );
     },
     requeueAfterMs: (_observed, { trouble, shortage, dueInMs }) =>
       trouble === undefined && shortage === undefined

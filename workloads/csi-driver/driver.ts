@@ -12,6 +12,7 @@ import { NodeAttachments } from "#workloads/rawstor/index.ts";
 
 import { CallTracker } from "./call-tracker.ts";
 import { bothVolumes } from "./controller/both.ts";
+import { ClaimReverter } from "./controller/claim-reverter.ts";
 import { LeftoverSweeper } from "./controller/leftover-sweeper.ts";
 import { publishedVolumes } from "./controller/published.ts";
 import { rawstorVolumes } from "./controller/rawstor-volumes.ts";
@@ -108,6 +109,7 @@ async function serve(
   const stops = isController
     ? [watchShortages(kube, log), new LeftoverSweeper(kube).start(log)]
     : [];
+  if (isController) stops.push(new ClaimReverter(kube).start(log));
   const unusedMs = options.unusedSeconds * 1000;
   const stopUnstaging = volumes && watchUnused({ volumes, serial, log, unusedMs });
   return {

@@ -31,7 +31,7 @@ export interface Repairs {
   takeOver(volumeId: string, then: () => Promise<void>): Promise<void>;
 }
 
-/** Fills the volumes whose maps have a `source`. */
+/** Fills the volumes whose maps have a `source`, and those that are being reverted. */
 export interface Clones {
   /** How long to wait for the snapshot or for another instance of mds; 0 or less means no wait. */
   dueInMs(map: RawstorMap, nowMs: number): number;

@@ -3,6 +3,7 @@
 // it without leader election, so each step must be safe to repeat and to run concurrently.
 import { backoffMs, errorMessage, PlatformError, type Logger } from "#api/base/index.ts";
 import type { MapCopy, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { isCopyingBack } from "#api/workload/rawstor/volume/revert-state.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";
 import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
@@ -144,7 +145,7 @@ export class Worker {
       return undefined;
     }
     const map = this.#maps.get(id);
-    if (map?.spec.source === undefined) this.#clones?.forget(id);
+    if (map === undefined || !needsFilling(map)) this.#clones?.forget(id);
     const step = map === undefined ? this.#stepWithoutMap(id) : this.#nextStep(map);
     for (const lane of this.#allLanes) if (lane !== step?.lane) lane.remove(id);
     if (step === undefined) this.#failureCounts.delete(id);
@@ -200,8 +201,8 @@ export class Worker {
     if (retired !== undefined) {
       return { lane: lanes.delete, run: () => this.#deleteCopy(map, retired) };
     }
-    // The client that fills a clone also repairs it.
-    return map.spec.source === undefined ? this.#repairStep(map) : this.#fillStep(map);
+    // The client that fills a clone or reverts a volume also repairs it.
+    return needsFilling(map) ? this.#fillStep(map) : this.#repairStep(map);
   }
 
   /** The filling of a clone if it is due. One that is due later requeues the volume. */
@@ -407,6 +408,10 @@ async function forAllCopies(
   );
   const failed = results.find((one) => one.status === "rejected");
   if (failed !== undefined) throw failed.reason;
+}
+
+function needsFilling({ spec }: RawstorMap): boolean {
+  return spec.source !== undefined || isCopyingBack(spec);
 }
 
 function nameOf({ metadata }: RawstorMap): string {

@@ -1,5 +1,6 @@
 // Public exports of rawstor.io/v1alpha1: the types, identities and defaults of its kinds.
 export type * from "./map-access.ts";
+export type * from "./map-revert.ts";
 export type * from "./map-source.ts";
 export type * from "./map-stripe.ts";
 export type * from "./ost-target.ts";

@@ -13,6 +13,7 @@ import type {
 } from "../../meta/index.ts";
 
 import type { MapEncryption, MapExport, MapPassphraseChange, MapQos } from "./map-access.ts";
+import type { MapReverts } from "./map-revert.ts";
 import type { MapSource } from "./map-source.ts";
 import type { MapStripe } from "./map-stripe.ts";
 import type { FailureDomain, Locality } from "./policy.ts";
@@ -96,6 +97,8 @@ export interface RawstorMapSpec {
   readonly snapshots?: readonly MapSnapshot[];
   /** Set while mds fills a clone; no client may open it until then. Default: it is complete. */
   readonly source?: MapSource;
+  /** Reverts to its own snapshots; in the first stripe only. Default: none was requested. */
+  readonly reverts?: MapReverts;
   /** The client that may write. Default: none. */
   readonly lease?: MapLease;
   /**

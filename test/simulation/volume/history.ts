@@ -16,6 +16,8 @@ export interface Written {
  */
 export class History {
   readonly #blocks = new Map<number, Written[]>();
+  /** Every value that was written to each block, also before a `reset`. */
+  readonly #all = new Map<number, number[]>();
 
   /** A write begins; set its `endedAtMs` once it is acknowledged. */
   begin(block: number, value: number, nowMs: number): Written {
@@ -23,6 +25,7 @@ export class History {
     const list = this.#blocks.get(block);
     if (list === undefined) this.#blocks.set(block, [written]);
     else list.push(written);
+    if (this.#all.get(block)?.push(value) === undefined) this.#all.set(block, [value]);
     return written;
   }
 
@@ -35,6 +38,18 @@ export class History {
   beganAtMs(block: number, value: number): number {
     const written = this.#blocks.get(block)?.find((one) => one.value === value);
     return value === 0 ? -1 : (written?.beganAtMs ?? -1);
+  }
+
+  /**
+   * Gives a block these values for all times, as a revert does. Without values, the block may have
+   * any value that was written to it.
+   */
+  reset(block: number, values: readonly number[]): void {
+    const known = values.map((value) => ({ value, beganAtMs: 0, endedAtMs: 0, isDurable: true }));
+    const any = (this.#all.get(block) ?? []).map((value) => {
+      return { value, beganAtMs: 0, endedAtMs: Infinity };
+    });
+    this.#blocks.set(block, values.length > 0 ? known : any);
   }
 
   /** Marks all writes that are not durable as uncertain, because no copy is sure to have them. */

@@ -14,6 +14,7 @@ const PERSISTENT_VOLUMES = "/api/v1/persistentvolumes";
 export interface PersistentVolume {
   readonly spec: {
     readonly volumeMode?: string;
+    readonly claimRef?: { readonly uid?: string };
     readonly csi?: {
       readonly driver: string;
       readonly fsType?: string;

@@ -5,6 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { MapSnapshot, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { changeMap, type MapRefusal } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused, PAUSED_MESSAGE } from "#api/workload/rawstor/volume/volume-pause.ts";
+import type { RevertRequest } from "#api/workload/rawstor/volume/volume-revert.ts";
 import { snapshotOf, type SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import { KubeError, type KubeClient } from "#workloads/platform/kube/index.ts";
@@ -15,6 +16,8 @@ import { failureOf, GROUP, listAll, mapPath, orMissing, type Stored } from "./ku
 /** Maximum attempts of a change that keeps conflicting with other writers of the map. */
 const ATTEMPTS_MAX = 20;
 const AGAIN_MS = 50;
+/** The fields of a map that an older CRD drops. */
+const NEWER_FIELDS = ["snapshots", "reverts"];
 
 /** The location of a snapshot's entry. */
 export interface SnapshotKey {
@@ -81,7 +84,7 @@ export async function listMaps(
 export async function changeEntry(
   kube: KubeClient,
   { mapId, id }: SnapshotKey,
-  decide: (map: Stored<RawstorMap>) => SnapshotChange | undefined,
+  decide: (map: Stored<RawstorMap>) => SnapshotChange | RevertRequest | undefined,
   annotate: Readonly<Record<string, string>> = {},
 ): Promise<boolean> {
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
@@ -93,14 +96,15 @@ export async function changeEntry(
     assertNotPaused(map);
     if (outcome.kind === "refused") throw refusalOf(outcome.reason, outcome.message);
     const { [snapshotLabelOf(id)]: _, ...labels } = map.metadata.labels ?? {};
-    const isKept = change.kind !== "delete-snapshot";
+    const isKept = change.kind === "request-snapshot";
     if (isKept) labels[snapshotLabelOf(id)] = "";
     const annotations = { ...map.metadata.annotations, ...annotate };
     const body = { ...map, metadata: { ...map.metadata, labels, annotations }, spec: outcome.spec };
     try {
       const stored = (await kube({ method: "PUT", path: mapPath(mapId), body })) as RawstorMap;
-      if (!isKept || snapshotOf(stored.spec, id) !== undefined) return true;
-      throw notNow("the CRD rawstormaps.rawstor.io has no field snapshots: upgrade the CRDs");
+      const pruned = NEWER_FIELDS.find((name) => name in outcome.spec && !(name in stored.spec));
+      if (pruned === undefined) return true;
+      throw notNow(`the CRD rawstormaps.rawstor.io has no field ${pruned}: upgrade the CRDs`);
     } catch (cause: unknown) {
       const isOvertaken = cause instanceof KubeError && [404, 409].includes(cause.status);
       if (!isOvertaken) throw failureOf(cause);

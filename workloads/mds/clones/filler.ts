@@ -1,10 +1,13 @@
 // Fills clones from their snapshots (docs/design/snapshots.md). mds opens the clone under a
 // background lease, so only one instance writes at a time, and records its progress in the clone's
 // map, so any instance can continue. Clients cannot open the clone until its map has lost `source`.
+// A revert has the same lease and retries, and copy-back.ts does its copying.
 import { PlatformError, type Logger } from "#api/base/index.ts";
 import type { MapSource, RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { isCopyingBack } from "#api/workload/rawstor/volume/revert-state.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";
+import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
 import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { readObstacleOf } from "#api/workload/rawstor/volume/volume-source.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
@@ -15,6 +18,7 @@ import { withStoredKey } from "#workloads/rawstor/volume/stored-key.ts";
 import { isBeingDeleted, MapRefusedError, type MapStore } from "../maps.ts";
 import type { Clones } from "../ports.ts";
 import { askTargets, type Inquiry } from "../witnesses.ts";
+import { copyBack, wantedSnapshotOf } from "./copy-back.ts";
 import { copySnapshot } from "./copy-snapshot.ts";
 import { SnapshotReader, type ReadySnapshot } from "./snapshot-reader.ts";
 
@@ -24,6 +28,7 @@ const POLL_MS = 250;
  * If no copy accepts a write for this long, the attempt ends and frees its slot for another clone.
  */
 const WRITE_TIMEOUT_MS = 60_000;
+const CHECKPOINT_MS = 5_000;
 
 /** The clone cannot be filled in the current state of its map or of its source's map. */
 class CloneError extends PlatformError {
@@ -63,12 +68,12 @@ export class CloneFiller implements Clones {
     this.#maps = parts.maps;
   }
 
-  dueInMs({ metadata, spec: { source, lease } }: RawstorMap, nowMs: number): number {
+  dueInMs({ metadata, spec: { source, reverts, lease } }: RawstorMap, nowMs: number): number {
     const { name: id = "" } = metadata;
     const origin = this.#maps.get(source?.volumeId ?? "")?.spec ?? {};
     if (snapshotOf(origin, source?.snapshotId ?? "")?.state === "Pending") return POLL_MS;
     if (lease === undefined) return 0;
-    const state = `${lease.holder} ${String(source?.filledBytes)}`;
+    const state = `${lease.holder} ${String(source?.filledBytes ?? reverts?.last?.doneBytes)}`;
     const known = this.#peers.get(id);
     const seen = known?.state === state ? known : { state, sinceMs: nowMs };
     this.#peers.set(id, seen);
@@ -88,7 +93,7 @@ export class CloneFiller implements Clones {
     } catch (cause: unknown) {
       if (this.#isStopped || this.#mustEnd(id)) return;
       if (!isTakenOver(cause)) throw cause;
-      this.#parts.log.info("another instance fills the clone", { volume: id });
+      this.#parts.log.info("another attempt fills the volume", { volume: id });
     } finally {
       this.#attempts.delete(attempt);
     }
@@ -102,6 +107,7 @@ export class CloneFiller implements Clones {
   }
 
   async #attempt(id: string, spec: RawstorMapSpec): Promise<void> {
+    if (isCopyingBack(spec)) return this.#revert(id, spec);
     if (spec.source === undefined) return;
     if (await this.#wasFilled(id, spec)) {
       await this.#maps.change(id, { kind: "filled" });
@@ -117,6 +123,20 @@ export class CloneFiller implements Clones {
     } finally {
       reader.close();
     }
+  }
+
+  async #revert(id: string, spec: RawstorMapSpec): Promise<void> {
+    const { log, checkpointMs = CHECKPOINT_MS } = this.#parts;
+    // Every lease costs an epoch, so none is taken without a snapshot.
+    const { snapshotId } = wantedSnapshotOf(spec);
+    log.info("reverting a volume", { volume: id, snapshotId });
+    await this.#withClone(id, (volume) =>
+      copyBack(volume, {
+        record: (step) => this.#maps.change(id, step),
+        nowMs: () => performance.now(),
+        checkpointMs,
+      }),
+    );
   }
 
   /**
@@ -224,7 +244,7 @@ export class CloneFiller implements Clones {
     let recordedAtMs = -Infinity;
     const reached = async (filledBytes: number): Promise<void> => {
       if (this.#isStopped || this.#mustEnd(id)) throw new CloneError("the copy was ended");
-      if (performance.now() - recordedAtMs < (this.#parts.checkpointMs ?? 5_000)) return;
+      if (performance.now() - recordedAtMs < (this.#parts.checkpointMs ?? CHECKPOINT_MS)) return;
       await device.flush();
       await this.#maps.change(id, { kind: "fill", holder, filledBytes, totalBytes });
       recordedAtMs = performance.now();
@@ -240,10 +260,11 @@ export class CloneFiller implements Clones {
     await first.renew();
   }
 
-  /** Whether the clone is deleted or its map is paused. */
+  /** Whether the map is deleted or paused. A revert goes on while snapshots keep its map. */
   #mustEnd(id: string): boolean {
     const map = this.#maps.get(id);
-    return map === undefined || isBeingDeleted(map) || isPaused(map);
+    if (map === undefined || isPaused(map)) return true;
+    return map.spec.source === undefined ? isReleasing(map) : isBeingDeleted(map);
   }
 }
 

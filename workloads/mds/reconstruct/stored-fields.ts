@@ -1,5 +1,5 @@
 // Parses the fields of a target's volume record beyond size and copies: the stripe, the wrapped
-// key, the snapshots and the source of an incomplete clone. Pure.
+// key, the snapshots, the reverts and the source of an incomplete clone. Pure.
 import { isRecord } from "#api/base/index.ts";
 import type { MapSnapshot, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { VolumeMapDocument, VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
@@ -9,7 +9,7 @@ import { storedSnapshots } from "#workloads/rawstor/volume/stored-snapshots.ts";
 /** The fields of a map that {@link storedFieldsOf} recovers. */
 export type StoredFields = Pick<
   RawstorMapSpec,
-  "stripe" | "encryption" | "features" | "snapshots" | "source"
+  "stripe" | "encryption" | "features" | "snapshots" | "source" | "reverts"
 >;
 
 /** `newest` is the newest epoch's document, and `current` the records of its current copies. */
@@ -21,10 +21,11 @@ export function storedFieldsOf(
   const source = sourceOf(newest);
   const documents = current.map(({ map }) => map);
   const encryption = withStoredKey(storedEncryption(newest), documents);
-  const { features, snapshots } = storedSnapshots(newest);
+  const { features, snapshots, reverts } = storedSnapshots(newest);
   return {
     ...(stripe === undefined ? {} : { stripe }),
     ...(source === undefined ? {} : { source }),
+    ...(reverts === undefined ? {} : { reverts }),
     ...(encryption === undefined ? {} : { encryption }),
     ...(features === undefined ? {} : { features }),
     ...(snapshots === undefined

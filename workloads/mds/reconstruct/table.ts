@@ -1,4 +1,6 @@
 // The report that is printed before and after maps are reconstructed.
+import { isReverting } from "#api/workload/rawstor/volume/revert-state.ts";
+
 import type { FoundMap, FoundVolume } from "./plan.ts";
 
 const HEAD = ["VOLUME", "WAS", "BYTES", "EPOCH", "HAS", "COPIES", "MAP"];
@@ -27,8 +29,9 @@ export function volumeTable(volumes: readonly FoundVolume[]): string {
   return lines.map((line) => line.trimEnd()).join("\n");
 }
 
-/** Describes the map's stripe, snapshots, encryption and source. */
-function partsOf({ stripe, snapshots = [], encryption, source }: FoundMap): string {
+/** Describes the map's stripe, snapshots, encryption, source and revert. */
+function partsOf(map: FoundMap): string {
+  const { stripe, snapshots = [], encryption, source } = map;
   const byState = Map.groupBy(snapshots, ({ state }) => state.toLowerCase());
   const parts = [
     ...(stripe === undefined ? [] : [`stripe=${stripe.index}/${stripe.count}`]),
@@ -37,6 +40,7 @@ function partsOf({ stripe, snapshots = [], encryption, source }: FoundMap): stri
     ),
     ...(encryption?.wrappedKey === undefined ? [] : ["key"]),
     ...(source === undefined ? [] : ["source"]),
+    ...(isReverting(map) ? ["revert"] : []),
   ];
   return parts.length === 0 ? "-" : parts.join(",");
 }

@@ -53,7 +53,7 @@ export interface MembershipOptions {
  * The part of the volume map that each target stores with an epoch. A lost or outdated map can be
  * reconstructed from these records.
  */
-export interface StoredMap extends Pick<RawstorMapSpec, "features" | "snapshots"> {
+export interface StoredMap extends Pick<RawstorMapSpec, "features" | "snapshots" | "reverts"> {
   readonly sizeBytes: number;
   readonly stripe?: RawstorMapSpec["stripe"];
   readonly encryption?: RawstorMapSpec["encryption"];

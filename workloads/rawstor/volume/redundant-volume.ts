@@ -20,6 +20,7 @@ import type { RegionSet } from "./region-set.ts";
 import { Resync } from "./resync.ts";
 import { unlessOnlySlow } from "./slow-replica.ts";
 import { StripeLayers } from "./stripe-layers.ts";
+import { StripeRevert } from "./stripe-revert.ts";
 import { takeOver } from "./takeover.ts";
 import { Throttle } from "./throttle.ts";
 import { Maintenance } from "./maintenance.ts";
@@ -204,6 +205,16 @@ export class RedundantVolume extends SubmittedBlocks implements RemoteDevice {
   /** Begins a new epoch, with which the replicas store the present map. */
   async renew(): Promise<void> {
     await this.#membership.change({ kind: "renew", holder: this.#options.holder }, this.#onFailed);
+  }
+
+  /** Gives the stripe the content of one of its layers; see {@link StripeRevert}. */
+  async revertTo(layer: string, onProgress: (offset: number) => Promise<void>): Promise<void> {
+    const membership = this.#membership;
+    const onFailed = unlessOnlySlow(membership.links, this.#onFailed);
+    const parts = { membership, io: this.#io, onWritten: this.#recordWrite, onFailed };
+    await new StripeRevert({ ...parts, device: this }).run(layer, onProgress);
+    const { health } = this;
+    if (health.kind === "failed") throw new RawstorError(health.code, health.reason);
   }
 
   /** True once another client has taken the volume over. All requests fail from then on. */

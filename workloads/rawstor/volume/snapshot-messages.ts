@@ -4,6 +4,8 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import type {
   ChangeVolumeRequest,
   ChangeVolumeRequestSchema,
+  Reverts,
+  RevertsSchema,
   Snapshot,
   SnapshotSchema,
 } from "#api/gen/rawstor-mds_pb.ts";
@@ -13,7 +15,9 @@ import type {
   SnapshotHolderChange,
 } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 
-type SnapshotFields = Pick<RawstorMapSpec, "features" | "snapshots">;
+import { parseReverts, revertsMessage } from "./revert-messages.ts";
+
+type SnapshotFields = Pick<RawstorMapSpec, "features" | "snapshots" | "reverts">;
 
 /** The `change` of a ChangeVolumeRequest that is being built. */
 export type ChangeMessage = NonNullable<
@@ -21,11 +25,13 @@ export type ChangeMessage = NonNullable<
 >;
 
 /** The features and snapshots of a map, as fields of a VolumeMap or NewerMap. */
-export function snapshotMessages({ features = [], snapshots = [] }: SnapshotFields): {
+export function snapshotMessages({ features = [], snapshots = [], reverts }: SnapshotFields): {
+  reverts?: MessageInitShape<typeof RevertsSchema>;
   features: string[];
   snapshots: MessageInitShape<typeof SnapshotSchema>[];
 } {
   return {
+    ...(reverts === undefined ? {} : { reverts: revertsMessage(reverts) }),
     features: [...features],
     snapshots: snapshots.map((one) => ({
       id: one.id,
@@ -48,9 +54,11 @@ export function snapshotMessages({ features = [], snapshots = [] }: SnapshotFiel
 export function parseSnapshots(message: {
   readonly features: readonly string[];
   readonly snapshots: readonly Snapshot[];
+  readonly reverts?: Reverts | undefined;
 }): SnapshotFields {
-  const { features, snapshots } = message;
+  const { features, snapshots, reverts } = message;
   return {
+    ...(reverts === undefined ? {} : { reverts: parseReverts(reverts) }),
     ...(features.length === 0 ? {} : { features }),
     ...(snapshots.length === 0 ? {} : { snapshots: snapshots.map(parseSnapshot) }),
   };

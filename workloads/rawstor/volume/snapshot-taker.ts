@@ -4,6 +4,7 @@
 // (docs/design/snapshots.md).
 import { backoffMs } from "#api/base/index.ts";
 import type { MapSnapshot } from "#api/rawstor/v1alpha1/index.ts";
+import { isCopyingBack } from "#api/workload/rawstor/volume/revert-state.ts";
 import { NO_ROOM, readyLayers } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { volumeBytesOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 
@@ -71,6 +72,7 @@ export class SnapshotTaker {
   }
 
   get #pending(): readonly MapSnapshot[] {
+    if (isCopyingBack(this.#first.spec)) return [];
     return this.#first.spec.snapshots?.filter(({ state }) => state === "Pending") ?? [];
   }
 

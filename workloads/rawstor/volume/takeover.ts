@@ -2,6 +2,11 @@
 // the previous client by installing a new epoch on the replicas, then resyncs the dirty regions,
 // where an interrupted write may have left the replicas different. If there are many, it leaves
 // them to resync.ts. See docs/design/takeover.md.
+import {
+  isReverting,
+  knowsLaterRevert,
+  REVERTING_MESSAGE,
+} from "#api/workload/rawstor/volume/revert-state.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import type { VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
 import { TAKEOVER_MS } from "#workloads/core/rawstor/volume/index.ts";
@@ -162,7 +167,7 @@ function assertResumable(membership: Membership, links: readonly CopyLink[]): vo
 /**
  * Corrects the volume map if a target already had this client's epoch or a newer one, and returns
  * whether it did. Such a map was restored from a backup, and may list a replica as current that has
- * missed writes since.
+ * missed writes since. Throws RAWSTOR_UNREACHABLE if it did not know that a revert is running.
  */
 async function correctOutdatedMap(
   membership: Membership,
@@ -170,10 +175,11 @@ async function correctOutdatedMap(
 ): Promise<boolean> {
   // Skip records without a replica list, which mds writes when it creates or deletes an object.
   const newest = sortedInitialRecords(links).findLast(({ map }) => "copies" in map);
-  if (newest === undefined || newest.epoch < membership.spec.epoch) return false;
-  const { epoch, map } = newest;
+  if (newest === undefined || !isAhead(newest, membership, links)) return false;
+  const { map } = newest;
+  const epoch = Math.max(newest.epoch, membership.spec.epoch);
   const { sizeBytes = 0, copies = [] } = map as Partial<StoredMap>;
-  const { holder } = membership.options;
+  const { holder, isBackground } = membership.options;
   const encryption = storedEncryption(map);
   const change = {
     kind: "correct",
@@ -185,9 +191,20 @@ async function correctOutdatedMap(
     ...(encryption === undefined ? {} : { encryption }),
   } as const;
   const answer = await membership.change(change, () => undefined);
-  if (answer.kind === "ok") return true;
+  if (answer.kind === "ok") {
+    if (isBackground || !isReverting(membership.spec)) return true;
+    throw new RawstorError("RAWSTOR_UNREACHABLE", REVERTING_MESSAGE);
+  }
   const code = answer.reason === "Fenced" ? "RAWSTOR_FENCED" : "RAWSTOR_REFUSED";
   throw new RawstorError(code, answer.message);
+}
+
+/** Whether the record, which one of `links` had, is newer than the volume map. */
+function isAhead(record: VolumeRecord, { spec }: Membership, links: readonly CopyLink[]): boolean {
+  if (record.epoch >= spec.epoch) return true;
+  const holder = links.find(({ initialRecord }) => initialRecord === record)?.target;
+  const isCurrent = copiesIn(spec, "Current").some(({ target }) => target === holder);
+  return isCurrent && knowsLaterRevert(storedSnapshots(record.map), spec);
 }
 
 /** The epoch and map that each target held before this client connected, oldest epoch first. */

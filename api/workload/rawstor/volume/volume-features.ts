@@ -13,6 +13,7 @@ export const VOLUME_FEATURES = [
   "stripes",
   "encryption",
   "rewrapped-key",
+  "revert",
   "immutable",
   "sealed",
   "zstd",

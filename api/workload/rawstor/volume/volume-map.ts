@@ -10,6 +10,7 @@ import type {
 } from "../../../rawstor/v1alpha1/index.ts";
 import { refuseWriter, seal, sealedAfterWriter, type SealChange } from "./immutable-volume.ts";
 import type { MapOutcome, MapRefusal } from "./map-outcome.ts";
+import { isReverting, REVERTING_MESSAGE } from "./revert-state.ts";
 import { changeAccess, withKey, type AccessChange, type KeyChange } from "./volume-access.ts";
 import type { AttachmentChange, AttachRequest } from "./volume-attachment.ts";
 import { attachmentOf, changeAttachment, refuseClient, withClient } from "./volume-attachment.ts";
@@ -18,6 +19,15 @@ import { changeExport, withLostWrites } from "./volume-export.ts";
 import { refuseOlderClient } from "./volume-features.ts";
 import type { PassphraseChange, PassphraseRequest } from "./volume-passphrase.ts";
 import { changePassphrase, isNewerWrapping, withNewerWrapping } from "./volume-passphrase.ts";
+import type { RevertRequest, RevertStep } from "./volume-revert.ts";
+import {
+  changeRevert,
+  refuseOlderCorrection,
+  requestRevert,
+  withNewerReverts,
+  withRevertOfPromoted,
+  withSettledRevert,
+} from "./volume-revert.ts";
 import { recordSize, requestSize, withSize } from "./volume-size.ts";
 import type { PendingFailure, SnapshotChange, SnapshotHolderChange } from "./volume-snapshots.ts";
 import {
@@ -119,7 +129,10 @@ type LeaseChange =
   | ({ readonly kind: "correct"; readonly holder: string } & NewerMap);
 
 /** The state of the map that a target stored with an epoch. */
-export interface NewerMap extends Pick<RawstorMapSpec, "features" | "snapshots" | "encryption"> {
+export interface NewerMap extends Pick<
+  RawstorMapSpec,
+  "features" | "snapshots" | "reverts" | "encryption"
+> {
   readonly epoch: number;
   readonly sizeBytes: number;
   readonly copies: readonly (Pick<MapCopy, "target" | "state"> & { readonly address?: string })[];
@@ -135,6 +148,8 @@ export type MapChange =
   | PendingFailure
   | ReaderChange
   | FillChange
+  | RevertRequest
+  | RevertStep
   | PassphraseChange
   | SealChange;
 
@@ -169,7 +184,7 @@ export function lastCopyTargets(spec: RawstorMapSpec): readonly string[] {
 
 /** Applies `change` to a map. */
 export function changeMap(spec: RawstorMapSpec, change: MapChange): MapOutcome {
-  return sealedAfterWriter(spec, outcomeOf(spec, change));
+  return withSettledRevert(sealedAfterWriter(spec, outcomeOf(spec, change)));
 }
 
 function outcomeOf(spec: RawstorMapSpec, change: MapChange): MapOutcome {
@@ -215,6 +230,12 @@ function outcomeOf(spec: RawstorMapSpec, change: MapChange): MapOutcome {
     case "fill":
     case "filled":
       return changeFill(spec, change);
+    case "request-revert":
+    case "refuse-revert":
+      return requestRevert(spec, change);
+    case "revert-progress":
+    case "reverted":
+      return changeRevert(spec, change);
     case "detach":
     case "fail":
     case "revoke":
@@ -310,7 +331,7 @@ function changeHeld(spec: RawstorMapSpec, change: HolderChange): MapOutcome {
     case "renew":
       return nextEpoch(changed(spec));
     case "correct":
-      return correct(spec, change);
+      return refuseOlderCorrection(spec, change) ?? correct(spec, change);
     case "take-snapshot":
     case "fail-snapshot":
     case "drop-snapshot":
@@ -410,6 +431,7 @@ function open(spec: RawstorMapSpec, change: Extract<HolderChange, { kind: "open"
   if (spec.source !== undefined && !isBackground) {
     return refused("NotMade", "it is still being filled from its source");
   }
+  if (isReverting(spec) && !isBackground) return refused("NotMade", REVERTING_MESSAGE);
   const { lease } = spec;
   if (lease?.holder === holder) return same;
   const unsupported = refuseOlderClient(spec, change) ?? refuseWriter(spec, change);
@@ -483,7 +505,7 @@ function correct(spec: RawstorMapSpec, newer: NewerMap): MapOutcome {
   const sizeBytes = Math.max(spec.sizeBytes, newer.sizeBytes);
   const keyed = withNewerWrapping(spec, newer.encryption);
   return changed({
-    ...withSize(withNewerSnapshots(keyed, newer), sizeBytes),
+    ...withSize(withNewerReverts(withNewerSnapshots(keyed, newer), newer.reverts), sizeBytes),
     epoch: newer.epoch + 1,
     copies,
   });
@@ -530,6 +552,7 @@ function promote(spec: RawstorMapSpec, target: string): MapOutcome {
     return one.target === target ? { ...one, state: "Current" } : copyLeftOut(spec, one);
   });
   // A mounted file system must not continue on data that lacks its last writes.
-  const { lease: _, attachment: _attachment, ...rest } = withLossByPromotion(spec, target);
+  const promoted = withLossByPromotion(withRevertOfPromoted(spec, target), target);
+  const { lease: _, attachment: _attachment, ...rest } = promoted;
   return changed(withLostWrites({ ...rest, epoch: spec.epoch + 1, copies }));
 }

@@ -6,6 +6,7 @@ import { isImmutable } from "./immutable-volume.ts";
 import { FAILURE_LENGTH_MAX } from "./volume-attachment.ts";
 import { usesFeature, withFeature } from "./volume-features.ts";
 import type { MapOutcome, MapRefusal } from "./map-outcome.ts";
+import { isCopyingBack, isNeededByRevert, isReverting, REVERTING_MESSAGE } from "./revert-state.ts";
 import { isLaterStripe } from "./volume-stripes.ts";
 
 /** The most snapshots of one volume, including those that are being deleted. */
@@ -32,7 +33,7 @@ export type SnapshotChange =
   | { readonly kind: "request-snapshot"; readonly snapshot: SnapshotRequest }
   /**
    * Marks the snapshot as Deleting; its entry goes once the lease holder has removed its layer.
-   * While clones read it, it only gets `deleteWhenRead`.
+   * While clones or a revert read it, it only gets `deleteWhenRead`.
    */
   | { readonly kind: "delete-snapshot"; readonly id: string };
 
@@ -78,8 +79,10 @@ export function readyLayers({ snapshots = [] }: Pick<RawstorMapSpec, "snapshots"
   return snapshots.flatMap(({ state, layer }) => (state === "Ready" ? (layer ?? []) : []));
 }
 
-/** Whether a snapshot waits for a lease holder to take or delete it. */
-export function hasSnapshotWork({ snapshots = [] }: Pick<RawstorMapSpec, "snapshots">): boolean {
+/** Whether a snapshot waits for a lease holder to take or delete it. A revert comes first. */
+export function hasSnapshotWork(spec: Pick<RawstorMapSpec, "snapshots" | "reverts">): boolean {
+  const { snapshots = [] } = spec;
+  if (isCopyingBack(spec)) return false;
   return snapshots.some(({ state }) => state === "Pending" || state === "Deleting");
 }
 
@@ -88,7 +91,8 @@ export function changeSnapshots(spec: RawstorMapSpec, change: SnapshotChange): M
   if (change.kind === "request-snapshot") return request(spec, change.snapshot);
   const entry = snapshotOf(spec, change.id);
   if (entry === undefined || entry.state === "Deleting") return { kind: "same" };
-  if (entry.state !== "Lost" && (entry.readers?.length ?? 0) > 0) {
+  const isRead = (entry.readers?.length ?? 0) > 0 || isNeededByRevert(spec, entry.id);
+  if (entry.state !== "Lost" && isRead) {
     if (entry.deleteWhenRead === true) return { kind: "same" };
     return replace(spec, { ...entry, deleteWhenRead: true });
   }
@@ -200,6 +204,7 @@ function request(spec: RawstorMapSpec, wanted: SnapshotRequest): MapOutcome {
   if (spec.epoch === 0) return refused("NotMade", "its objects are being made");
   if (isLaterStripe(spec)) return refused("Invalid", "snapshots belong to the map of stripe 0");
   if ("source" in spec) return refused("NotMade", "it is still being filled from its source");
+  if (known === undefined && isReverting(spec)) return refused("NotMade", REVERTING_MESSAGE);
   const all = spec.snapshots ?? [];
   const rival = all.find((one) => (one.id === id) !== (one.name === name));
   if (rival !== undefined) {
@@ -243,6 +248,7 @@ function take(
   const { id, layer, targets, sizeBytes, time, seenEpoch = spec.epoch } = change;
   const known = snapshotOf(spec, id);
   if (known?.layer === layer) return { kind: "same" };
+  if (isCopyingBack(spec)) return refused("NotMade", REVERTING_MESSAGE);
   // A late request must not commit a layer that the client has since begun to delete.
   if (spec.epoch > seenEpoch) {
     return refused("Stale", `the map has moved on to epoch ${String(spec.epoch)}`);

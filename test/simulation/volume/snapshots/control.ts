@@ -1,5 +1,6 @@
 // Simulates the volume's control plane, which asks for snapshots and deletes them, reads them as a
 // clone does, removes retired copies, and opens the volume while no user has it.
+import { isReverting } from "#api/workload/rawstor/volume/revert-state.ts";
 import { stripeChangeOf } from "#api/workload/rawstor/volume/stripe-handover.ts";
 import { hasSnapshotWork, snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
@@ -79,7 +80,8 @@ export class ControlPlane {
         if (change !== undefined) maps.change(change);
       }
       for (const stripe of stripes) releaseRetired(stripe);
-      const isFree = users.length === 0 && this.#repairer?.isDead !== false;
+      const isUnused = users.length === 0 || isReverting(first.maps.spec);
+      const isFree = isUnused && this.#repairer?.isDead !== false;
       const isLeased = stripes.some(({ maps }) => maps.spec.lease?.holder.startsWith("client"));
       if (isFree && !isLeased && hasSnapshotWork(first.maps.spec)) void this.#serveUnused();
     }

@@ -73,7 +73,7 @@ function rotLayer(stripe: SimStripe, dice: Dice): boolean {
 }
 
 /** Restores all maps from one backup, under the conditions of the fault "old-map". */
-function restoreMaps(world: SnapshotWorld, backup: readonly RawstorMapSpec[]): boolean {
+export function restoreMaps(world: SnapshotWorld, backup: readonly RawstorMapSpec[]): boolean {
   const pairs = world.stripes.map((stripe) => ({ stripe, old: backup[stripe.index] }));
   const isUsable = pairs.every(
     ({ stripe, old }) =>

@@ -8,6 +8,7 @@ import { piecesOf, stripeBytesOf } from "#api/workload/rawstor/volume/volume-str
 import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { History } from "../history.ts";
+import type { Grain } from "../sim-chain.ts";
 import type { SimDisk } from "../sim-disk.ts";
 import type { SimTarget } from "../sim-target.ts";
 import type { SimTime } from "../sim-time.ts";
@@ -31,7 +32,7 @@ export interface Taken {
 }
 
 /** The parts of the world that the judge inspects and reports to. */
-interface JudgedWorld {
+export interface JudgedWorld {
   readonly time: SimTime;
   readonly shape: Shape;
   readonly stripes: readonly [SimStripe, ...SimStripe[]];
@@ -59,6 +60,10 @@ export class SnapshotJudge {
   readonly wanted = new Map<string, number>();
   /** The snapshots that have been Ready. */
   readonly taken = new Map<string, Taken>();
+  /** Those of `taken`, and those that were deleted since. */
+  readonly everTaken = new Map<string, Taken>();
+  /** Called after each change of the map of stripe 0. */
+  onFirstChanged: (before: RawstorMapSpec) => void = () => undefined;
   readonly #world: JudgedWorld;
 
   constructor(world: JudgedWorld) {
@@ -119,6 +124,7 @@ export class SnapshotJudge {
       .filter(({ disk }) => !disk.isEmpty);
     if (joined.length > 0 && this.taken.size > 0) world.count("rebuilt-layers");
     this.verify(stripe, joined);
+    if (stripe.index === 0) this.onFirstChanged(before);
   }
 
   #record(id: string, layer: string, sizeBytes: number): void {
@@ -135,6 +141,7 @@ export class SnapshotJudge {
     }
     const taken = { layer, sizeBytes, contents };
     this.taken.set(id, taken);
+    this.everTaken.set(id, taken);
     world.count(world.stripes.length > 1 ? "ready-striped" : "ready");
     if (world.stripes[0].maps.spec.lease?.background === true) world.count("ready-by-mds");
     this.#checkMoment(id, taken);
@@ -168,8 +175,13 @@ export class SnapshotJudge {
 function contentOf(disk: SimDisk | undefined, name: string): Content | undefined {
   const layer = disk?.chain.find(name);
   if (disk === undefined || layer?.state !== "complete") return undefined;
+  return contentOfGrains(disk.chain.resolve(layer));
+}
+
+/** The content that these blocks make up. */
+export function contentOfGrains(grains: Iterable<readonly [number, Grain]>): Content {
   const content = new Map<number, readonly number[]>();
-  for (const [block, { data, checksum }] of disk.chain.resolve(layer)) {
+  for (const [block, { data, checksum }] of grains) {
     const values = data === undefined ? [0] : sectorsOf(data);
     if (checksum !== undefined) content.set(block, []);
     else if (values.some((value) => value !== 0)) content.set(block, values);
@@ -178,7 +190,7 @@ function contentOf(disk: SimDisk | undefined, name: string): Content | undefined
 }
 
 /** A block in which two contents differ. */
-function differenceOf(one: Content, other: Content = new Map()): number | undefined {
+export function differenceOf(one: Content, other: Content = new Map()): number | undefined {
   return [...one.keys(), ...other.keys()].find(
     (block) =>
       one.get(block)?.join() !== other.get(block)?.join() &&
@@ -190,12 +202,15 @@ function stateOf({ copies }: RawstorMapSpec, name: string): string | undefined {
   return copies.find(({ target }) => target === name)?.state;
 }
 
-function describe({ epoch, lease, copies, sizeBytes, snapshots = [] }: RawstorMapSpec): string {
+function describe(spec: RawstorMapSpec): string {
+  const { epoch, lease, copies, sizeBytes, snapshots = [] } = spec;
+  const revert = spec.reverts?.last;
   return [
     `epoch ${epoch}`,
     lease?.holder ?? "no lease",
     `${sizeBytes / BLOCK} blocks`,
     ...copies.map(({ target, state }) => `${target} ${state}`),
     ...snapshots.map(({ id, state, failure }) => `${id} ${state}${failure ? ` (${failure})` : ""}`),
+    ...(revert === undefined ? [] : [`${revert.id} to ${revert.snapshotId} ${revert.state}`]),
   ].join(", ");
 }

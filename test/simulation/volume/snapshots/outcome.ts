@@ -1,4 +1,5 @@
 // The conditions that must hold once the faults have ended and the volume has had time to recover.
+import { isReverting } from "#api/workload/rawstor/volume/revert-state.ts";
 import { readyLayers } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 
 import type { SimDisk } from "../sim-disk.ts";
@@ -23,7 +24,8 @@ export function unfinished(world: SnapshotWorld): readonly string[] {
     ...leaksOf(stripe, ready),
     ...damageOf(stripe, ready),
   ]);
-  return [...open, ...forgotten, ...stripes];
+  const isMixed = isReverting(spec) || world.revertJudge.isMixed;
+  return [...open, ...forgotten, ...stripes, ...(isMixed ? ["progress: the revert stays"] : [])];
 }
 
 /** Whether a block is damaged on all current copies. */

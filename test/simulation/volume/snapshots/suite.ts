@@ -9,13 +9,15 @@ import { STEPS, type Step } from "../sim-chain.ts";
 import type { TargetEvent } from "../sim-target.ts";
 import { watchEvictions } from "../evictions.ts";
 import { ControlPlane } from "./control.ts";
-import { SNAPSHOT_FAULTS, strikeAfter } from "./faults.ts";
+import { restoreMaps, SNAPSHOT_FAULTS, strikeAfter } from "./faults.ts";
 import { hasLostBlock, unfinished } from "./outcome.ts";
+import { Reverts } from "./reverts.ts";
 import type { Shape } from "./stripe.ts";
 import { Workload } from "./workload.ts";
 import { SnapshotWorld } from "./world.ts";
 
 const FAULT_STEPS = 7;
+const REVERT_STEPS = 3;
 /** After the last fault, all work on the volume must finish within this time. */
 const HEAL_MS = 300_000;
 /** The longest time for which a fault goes on after it has struck. */
@@ -38,6 +40,7 @@ class Run {
   readonly world: SnapshotWorld;
   readonly workload: Workload;
   readonly #control: ControlPlane;
+  readonly #reverts: Reverts;
   readonly #dice: Dice;
   /** A target fails when this step has been taken `left` more times, on whichever target. */
   #trap: { readonly step: Step; left: number } | undefined;
@@ -52,6 +55,7 @@ class Run {
     this.world.rebuildBytesPerSecond = dice.pick([100_000_000, 100_000]);
     this.workload = new Workload(this.world, dice.fork());
     this.#control = new ControlPlane(this.world, dice.fork());
+    this.#reverts = new Reverts(this.world);
     this.#watchTargets();
   }
 
@@ -69,13 +73,76 @@ class Run {
       world.backups.push(stripes.map(({ maps }) => maps.spec));
       if (dice.chance(0.3)) this.#trap = { step: dice.pick(STEPS), left: dice.int(1, 4) };
       await time.run(time.nowMs + dice.int(10, 5_000));
-      const fault = dice.weighted(SNAPSHOT_FAULTS);
-      if (time.nowMs >= stripes[0].calmUntilMs && fault.strike(world, dice)) {
-        world.count(fault.name);
-        world.note(`fault ${fault.name}`);
-      }
-      for (const stripe of stripes) world.judge.verify(stripe);
+      this.#strike();
     }
+    await this.#endFaults();
+  }
+
+  /** Reverts the volume a few times, while faults strike and pods start too early. */
+  async revertUnderFaults(): Promise<void> {
+    const { world, workload } = this;
+    const { time, stripes } = world;
+    const dice = this.#dice;
+    workload.isOver = false;
+    this.#control.isOver = false;
+    void workload.work();
+    void this.#reverts.runMds();
+    for (let step = 0; step < REVERT_STEPS; step += 1) {
+      world.backups.push(stripes.map(({ maps }) => maps.spec));
+      this.#control.act();
+      void workload.burst();
+      await time.run(time.nowMs + dice.int(500, 3_000));
+      void this.#reverts.stopUsers().then(() => this.#requestRevert());
+      for (let turn = 0; turn < 3; turn += 1) {
+        await time.run(time.nowMs + dice.int(10, 3_000));
+        world.backups.push(stripes.map(({ maps }) => maps.spec));
+        if (dice.chance(0.25)) this.#strike();
+        if (dice.chance(0.15)) this.#control.act();
+      }
+      if (world.users.length === 0) void world.open("node-a");
+      await time.run(time.nowMs + dice.int(1_000, 8_000));
+      this.#reverts.repeatRequests();
+    }
+    await this.#endFaults();
+  }
+
+  #requestRevert(): void {
+    const ids = [...this.world.judge.taken.keys()];
+    if (ids.length > 0 && !this.#control.isOver) this.#reverts.request(this.#dice.pick(ids));
+  }
+
+  /** Strikes right after a revert has changed a block. */
+  #interruptRevert(dice: Dice): void {
+    const { world } = this;
+    if (this.#control.isOver || world.time.nowMs < world.stripes[0].calmUntilMs) return;
+    const kind = dice.pick(["mds-crash", "old-map", "request", "power", "other"] as const);
+    if (kind === "request") this.#requestRevert();
+    if (kind === "power") this.#trap = { step: dice.pick(["kept", "changed"] as const), left: 1 };
+    if (kind === "other") this.#strike();
+    if (kind !== "mds-crash" && kind !== "old-map") return;
+    this.#reverts.mds.isDead = true;
+    world.count("revert-mds-crash");
+    if (kind === "old-map" && restoreMaps(world, dice.pick(world.backups.slice(-5)))) {
+      world.count("old-map");
+      world.count("revert-old-map");
+      world.note("fault old-map");
+    }
+    void world.open("node-x");
+  }
+
+  #strike(): void {
+    const { world } = this;
+    const fault = this.#dice.weighted(SNAPSHOT_FAULTS);
+    if (world.time.nowMs >= world.stripes[0].calmUntilMs && fault.strike(world, this.#dice)) {
+      world.count(fault.name);
+      world.note(`fault ${fault.name}`);
+    }
+    for (const stripe of world.stripes) world.judge.verify(stripe);
+  }
+
+  async #endFaults(): Promise<void> {
+    const { workload } = this;
+    const { time } = this.world;
     await time.run(time.nowMs + 6_000);
     this.#trap = undefined;
     this.#control.isOver = true;
@@ -117,6 +184,9 @@ class Run {
           }
           if (event === "filled" && dice.chance(0.1))
             world.time.after(0, () => this.#control.act());
+          if (event === "changed" && world.revertJudge.isMixed && dice.chance(0.08)) {
+            world.time.after(0, () => this.#interruptRevert(dice));
+          }
           const trap = this.#trap;
           if (trap?.step !== event || world.time.nowMs < stripe.calmUntilMs) return;
           trap.left -= 1;
@@ -138,7 +208,11 @@ export async function simulateSnapshots(options: SeedOptions): Promise<SeedRepor
   for (const target of targets) target.hasDataRegions = seed % 5 !== 4;
   const evictions = run.world.stripes.map(watchEvictions);
   await run.injectFaults(steps);
-  const left = await run.heal();
+  let left = await run.heal();
+  if (left.length === 0 && seed % 2 === 0) {
+    await run.revertUnderFaults();
+    left = await run.heal();
+  }
   const { violations, lines, counts } = run.world;
   return {
     seed,

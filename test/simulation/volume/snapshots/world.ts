@@ -15,6 +15,7 @@ import { History, type Written } from "../history.ts";
 import { connectSim, type SimClient } from "../sim-target.ts";
 import { SimTime } from "../sim-time.ts";
 import { SnapshotJudge } from "./judge.ts";
+import { RevertJudge } from "./revert-judge.ts";
 import { SimStripe, VOLUME_ID, type Shape } from "./stripe.ts";
 
 const TIMEOUT_MS = 30_000;
@@ -36,6 +37,7 @@ export class SnapshotWorld {
   readonly users: User[] = [];
   readonly history = new History();
   readonly judge: SnapshotJudge;
+  readonly revertJudge: RevertJudge;
   readonly violations: string[] = [];
   readonly lines: string[] = [];
   /** How often each fault struck and each notable path was taken. */
@@ -63,6 +65,8 @@ export class SnapshotWorld {
     );
     this.stripes = [new SimStripe(this, 0, shape, dice), ...later];
     this.judge = new SnapshotJudge(this);
+    this.revertJudge = new RevertJudge(this, this.judge.everTaken);
+    this.judge.onFirstChanged = (before) => this.revertJudge.changed(before);
   }
 
   note(line: string): void {
@@ -104,6 +108,7 @@ export class SnapshotWorld {
       const optionsOf = (id: string) => this.#optionsOf(id, client, holder, isBackground);
       const opened = await openStripes({ volumeId: VOLUME_ID, optionsOf });
       this.note(`${holder} has it`);
+      if (!isBackground) this.revertJudge.opened(holder);
       return opened;
     } catch (cause: unknown) {
       if (!(cause instanceof RawstorError)) throw cause;
