@@ -352,6 +352,82 @@ spec:
                       format: int32
                       minimum: 1
                       maximum: 2147483647
+                reverts:
+                  description: "Reverts to its own snapshots; in the first stripe only. Default: none was requested."
+                  type: object
+                  properties:
+                    last:
+                      description: "The last accepted request. Default: none."
+                      type: object
+                      properties:
+                        beganEpoch:
+                          description: "Epoch in which the copying began, for this revert or an earlier one. Default: never."
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        doneBytes:
+                          description: Bytes that the running attempt has compared. Default 0.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        endedEpoch:
+                          description: "Epoch in which that copying ended. Default: it has not."
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        failure:
+                          description: "Why the volume keeps, or gets back, its content from before the revert. Default: no
+                            failure."
+                          type: string
+                          maxLength: 1024
+                        id:
+                          description: Its request.
+                          type: string
+                          maxLength: 16
+                        safetyId:
+                          description: The snapshot that keeps the content from before the revert.
+                          type: string
+                          maxLength: 63
+                        snapshotId:
+                          description: The snapshot whose content the volume gets.
+                          type: string
+                          maxLength: 63
+                        state:
+                          description: How far it has come.
+                          type: string
+                          enum:
+                            - Preparing
+                            - Copying
+                            - Ended
+                        totalBytes:
+                          description: "Bytes that it compares. Default: mds has not begun."
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                      required:
+                        - id
+                        - safetyId
+                        - snapshotId
+                        - state
+                    refusal:
+                      description: "Why the last of the requests was refused. Default: it was accepted."
+                      type: string
+                      maxLength: 1024
+                    requests:
+                      description: The requests that were accepted or refused, oldest first. None of them is run again.
+                      type: array
+                      items:
+                        description: Identifies a request to revert.
+                        type: string
+                        maxLength: 16
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
+                  required:
+                    - requests
                 revocation:
                   description: "The last attachment that the operator ended, until its node attaches again. Default:
                     none."
