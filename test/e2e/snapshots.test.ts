@@ -9,7 +9,7 @@ import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { deploySnapshots, removeSnapshots } from "#hack/scripts/deploy/snapshots.ts";
 import { Commits, type DatabaseCopy } from "#test/support/commits.ts";
 
-import { claimOf, type DataSource } from "./support/claim-user.ts";
+import { claimOf, claimUser, type DataSource } from "./support/claim-user.ts";
 import { DATABASE_POD, prepareDatabases } from "./support/database.ts";
 import { installDriver } from "./support/driver.ts";
 import { killProcess, onNode } from "./support/faults.ts";
@@ -272,3 +272,59 @@ it("a snapshot of XFS restores into a larger claim, whose file system grows", as
   expect(content).toBe("42");
   expect(Number(mebibytes)).toBeGreaterThan(300);
 }, 600_000);
+
+it("a claim is reverted in place to a snapshot from before its growth, and that is undone", async () => {
+  const { kube } = world;
+  const [claim, pod] = ["data-reverted-0", "reverted-0"];
+  const user = { name: "reverted", image: resticImage, script: "exec sleep 3600", size: "32Mi" };
+  const run = (script: string) => kube.run("exec", pod, "--", "sh", "-ec", script);
+  const scale = async (replicas: number): Promise<void> => {
+    await kube.run("scale", "statefulset/reverted", `--replicas=${replicas}`);
+    if (replicas > 0) await kube.run("rollout", "status", "statefulset/reverted", "--timeout=180s");
+  };
+  /** Runs the commands of the guide, and returns the message. */
+  const revert = async (value: string, phase: string): Promise<string> => {
+    await kube.run("annotate", "--overwrite", "pvc", claim, `rawstor.io/revert-to=${value}`);
+    const status = `jsonpath={.metadata.annotations.rawstor\\.io/revert-status}=${value}: ${phase}`;
+    const message = "jsonpath={.metadata.annotations.rawstor\\.io/revert-message}";
+    const read = () => kube.run("get", "pvc", claim, "-o", message);
+    await kube
+      .run("wait", "pvc", claim, `--for=${status}`, "--timeout=100s")
+      .finally(async () => say(`${value}: ${await read()}`));
+    return await read();
+  };
+  const write = "head -c 4194304 /dev/urandom >/data/file; sync; cksum /data/file";
+  const sizeOf = async () => Number(await run("df -m /data | awk 'END { print $(NF - 4) }'"));
+  if ((await kube.get("volumesnapshotclass", "rawstor").catch(() => undefined)) === undefined) {
+    await deploySnapshots(world.cluster, say);
+  }
+  await kube.apply(JSON.stringify(claimUser(user)));
+  await scale(1);
+  const monday = await run(write);
+  await takeSnapshot(kube, "monday", claim);
+  await kube.patch("pvc", claim, { spec: { resources: { requests: { storage: "64Mi" } } } });
+  const tuesday = await run(write);
+  expect(await revert("monday", "Failed")).toContain("in use on node");
+
+  await scale(0);
+  const [, safety = ""] = /VolumeSnapshot (\S+)/.exec(await revert("monday/2", "Done")) ?? [];
+  await scale(1);
+  expect(await run("cksum /data/file")).toBe(monday);
+  expect(await sizeOf()).toBeGreaterThan(40);
+
+  await scale(0);
+  await revert(safety, "Done");
+  // GitOps puts an earlier value back while the volume is detached.
+  await revert("monday/2", "Ignored");
+  await scale(1);
+  expect(await run("cksum /data/file")).toBe(tuesday);
+
+  const name = `pvc-${String((await kube.get("pvc", claim))?.metadata.uid)}`;
+  const countOf = async () => (await kube.get("rvol", name))?.status?.["snapshotCount"];
+  expect(await countOf()).toBe(3);
+  await kube.run("wait", "volumesnapshot", safety, "--for=jsonpath={.status.readyToUse}=true");
+  await kube.run("delete", "volumesnapshot", safety, "--timeout=120s");
+  await eventually("the safety snapshot to go", MINUTES_3, async () =>
+    (await countOf()) === 2 ? true : undefined,
+  );
+}, 900_000);

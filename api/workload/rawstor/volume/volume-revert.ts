@@ -107,16 +107,13 @@ export function refuseOlderCorrection(
 /** Continues the last revert before the promotion of a copy that was left out during it. */
 export function withRevertOfPromoted(spec: RawstorMapSpec, target: string): RawstorMapSpec {
   const last = spec.reverts?.last;
+  // A request that has failed before its copying has the epochs of an earlier one.
+  const hasCopied = last?.failure === undefined || last.snapshotId === last.safetyId;
+  if (last?.state !== "Ended" || !hasCopied) return spec;
   const copy = spec.copies.find((one) => one.target === target && one.state !== "Current");
   const epoch = copy?.currentUntilEpoch ?? -1;
-  if (
-    last?.state !== "Ended" ||
-    epoch < (last.beganEpoch ?? 0) ||
-    epoch > (last.endedEpoch ?? -1)
-  ) {
-    return spec;
-  }
-  return withLast(spec, copying(last, spec.epoch + 1));
+  const isMixed = epoch >= (last.beganEpoch ?? 0) && epoch <= (last.endedEpoch ?? -1);
+  return isMixed ? withLast(spec, copying(last, spec.epoch + 1)) : spec;
 }
 
 /** The map with the revert, or why it is refused. */
