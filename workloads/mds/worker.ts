@@ -3,9 +3,11 @@
 // it without leader election, so each step must be safe to repeat and to run concurrently.
 import { backoffMs, errorMessage, PlatformError, type Logger } from "#api/base/index.ts";
 import type { MapCopy, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { isImmutable } from "#api/workload/rawstor/volume/immutable-volume.ts";
 import { isCopyingBack } from "#api/workload/rawstor/volume/revert-state.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";
+import { readyLayersOn } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
 
 import { Fencing } from "./fencing.ts";
@@ -14,7 +16,7 @@ import { isMissing, uidOf, type MapStore } from "./maps.ts";
 import type { Clones, Repairs, TargetObjects } from "./ports.ts";
 import { RepairQueue } from "./repair-queue.ts";
 import { followingChangeOf, laterIdsOf, STRIPE_POLL_MS, waitsForLaterStripes } from "./stripes.ts";
-import { runningCopiesOf } from "./target-health.ts";
+import { hasLostDisk, runningCopiesOf } from "./target-health.ts";
 import { assertNotAhead } from "./witnesses.ts";
 
 /**
@@ -49,7 +51,7 @@ class OutdatedError extends PlatformError {
 }
 
 /**
- * A retired replica is kept because no current one answers. It is logged but not reported: the
+ * A retired replica is kept because no current one can replace it. It is logged but not reported: the
  * volume's status already shows the outage, and a report would replace that of its client.
  */
 class NoSurvivorError extends PlatformError {
@@ -57,7 +59,9 @@ class NoSurvivorError extends PlatformError {
   override readonly code = "NO_SURVIVOR";
 
   constructor(causes: readonly unknown[]) {
-    super(`no current copy answers: ${causes.map((cause) => errorMessage(cause)).join("; ")}`);
+    super(
+      `no current copy can replace it: ${causes.map((cause) => errorMessage(cause)).join("; ")}`,
+    );
   }
 }
 
@@ -198,11 +202,12 @@ export class Worker {
       return { lane: isBlocked ? lanes.blockedFence : lanes.fence, run: () => this.#fence(map) };
     }
     const retired = map.spec.copies.find((copy) => this.#mayDeleteCopy(copy));
-    if (retired !== undefined) {
-      return { lane: lanes.delete, run: () => this.#deleteCopy(map, retired) };
-    }
+    const deletion = retired && { lane: lanes.delete, run: () => this.#deleteCopy(map, retired) };
+    // A deletion that has failed may be waiting for a repair.
+    if (deletion !== undefined && !this.#failureCounts.has(nameOf(map))) return deletion;
     // The client that fills a clone or reverts a volume also repairs it.
-    return needsFilling(map) ? this.#fillStep(map) : this.#repairStep(map);
+    const repair = needsFilling(map) ? this.#fillStep(map) : this.#repairStep(map);
+    return repair ?? deletion;
   }
 
   /** The filling of a clone if it is due. One that is due later requeues the volume. */
@@ -215,12 +220,20 @@ export class Worker {
     return undefined;
   }
 
-  /** The repair of a volume if it is due. A repair that is due later requeues the volume. */
+  /**
+   * The repair of a volume if it is due. A repair that is due later requeues the volume. The client
+   * of a volume in use repairs it, but no client succeeds the writer of an immutable volume. If that
+   * writer leaves the work undone, the volume is sealed, and then repaired like any unused one.
+   */
   #repairStep(map: RawstorMap): Step | undefined {
     const id = nameOf(map);
     const queue = this.#repairQueue;
-    const isUsed = map.spec.lease !== undefined && map.spec.lease.background !== true;
-    if (isUsed || !this.#repairs.needs(map.spec, id)) {
+    const { spec } = map;
+    const isUsed = spec.lease !== undefined && spec.lease.background !== true;
+    const hasWork = isUsed
+      ? isImmutable(spec) && (this.#repairs.needs(spec, id) || hasLostDisk(this.#maps, spec))
+      : this.#repairs.needs(spec, id);
+    if (!hasWork) {
       queue.forget(id);
       return undefined;
     }
@@ -230,6 +243,7 @@ export class Worker {
       this.#requeueAfter(id, waitMs);
       return undefined;
     }
+    if (isUsed) return { lane: this.#lanes.fence, run: () => this.#seal(id) };
     const demotedMs = queue.demotedForMs(map, nowMs);
     if (demotedMs > 0) this.#requeueAfter(id, demotedMs);
     return { lane: queue.lane, ...queue.placeOf(map, nowMs), run: () => queue.run(map) };
@@ -328,6 +342,12 @@ export class Worker {
     } else this.#requeueAfter(volume, FENCE_POLL_MS);
   }
 
+  /** Safe even if the writer still runs: only the takeover of the repair fences it. */
+  async #seal(volume: string): Promise<void> {
+    await this.#maps.change(volume, { kind: "seal" });
+    this.#log.warn("a volume is sealed, because its writer does not repair it", { volume });
+  }
+
   /** Whether a replica is retired and out, and its target is either ready or has been deleted. */
   #mayDeleteCopy({ target: name, state, retiring }: MapCopy): boolean {
     if (retiring !== true || state !== "Out") return false;
@@ -343,7 +363,7 @@ export class Worker {
     // Reread the map before deleting: the cache may be stale, and the target may hold a new replica
     // of this volume by now.
     const confirm = async (epoch: number): Promise<void> => {
-      const survivor = await this.#findSurvivor(map);
+      const survivor = await this.#findSurvivor(map, readyLayersOn(map.spec, copy.target));
       const stored = await this.#maps.read(id);
       const { spec } = stored;
       const isCurrent = copiesIn(spec, "Current").some(({ target }) => target === survivor.target);
@@ -359,14 +379,21 @@ export class Worker {
   }
 
   /**
-   * Returns target and epoch of a current replica that answers and still has the volume. Without
-   * one, a retired replica must stay: it may be the only one left to promote. The targets are asked
-   * directly, because their Ready condition lags behind a failure.
+   * Returns target and epoch of a current replica that answers, and still has the volume and
+   * `layers`. Without one, a retired replica must stay: it may be the only one left to promote, or
+   * to refill a layer from. The targets are asked directly, because their status lags behind.
    */
-  async #findSurvivor(map: RawstorMap): Promise<{ target: string; epoch: number }> {
+  async #findSurvivor(
+    map: RawstorMap,
+    layers: readonly string[],
+  ): Promise<{ target: string; epoch: number }> {
     const answers = copiesIn(map.spec, "Current").map(async (copy) => {
       const epoch = await this.#objects.epoch(copy, nameOf(map));
       if (epoch === 0) throw new Error(`${copy.target} has no record of the volume`);
+      const complete = layers.length === 0 ? [] : await this.#objects.layers(copy, nameOf(map));
+      if (layers.some((name) => !complete.includes(name))) {
+        throw new Error(`${copy.target} has yet to refill a snapshot`);
+      }
       return { target: copy.target, epoch };
     });
     try {
