@@ -18,6 +18,10 @@ const oneMoment = inSimulation(
 const noLeak = inSimulation(
   "a snapshot that is deleted leaves no layer and no entry on any stripe",
 );
+const afterCrash = (map: string) =>
+  testsOf("test/simulation/volume/snapshots/revert.test.ts")(
+    `a crash half-way keeps users out, and the revert continues, with ${map}`,
+  );
 
 /** The mutants of snapshots and stripes. */
 export const SNAPSHOT_MUTANTS: readonly Mutant[] = [
@@ -186,5 +190,29 @@ export const SNAPSHOT_MUTANTS: readonly Mutant[] = [
     find: "return to > from ?",
     replace: "return to > from && index === 0 ?",
     killers: [inSeeds],
+  },
+  {
+    id: "revert-keeps-later-data",
+    breaks: "a revert leaves data where the snapshot has a hole",
+    file: `${CLIENT}/stripe-revert.ts`,
+    find: "isHole ? device.discard(offset, lengthBytes) :",
+    replace: "isHole ? Promise.resolve() :",
+    killers: [inSeeds],
+  },
+  {
+    id: "revert-opened-after-correction",
+    breaks: "a restored map lets a user open a half-reverted volume",
+    file: `${CLIENT}/takeover.ts`,
+    find: "if (isBackground || !isReverting(membership.spec)) return true;",
+    replace: "return true;",
+    killers: [inSeeds],
+  },
+  {
+    id: "revert-hidden-by-epoch",
+    breaks: "failed opens of a restored map hide an unfinished revert",
+    file: `${CLIENT}/takeover.ts`,
+    find: "return isCurrent && knowsLaterRevert(",
+    replace: "return false && knowsLaterRevert(",
+    killers: [afterCrash("such a map whose epoch has passed the targets'")],
   },
 ];

@@ -6,7 +6,7 @@ import type { MapSnapshot, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { changeMap, type MapRefusal } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused, PAUSED_MESSAGE } from "#api/workload/rawstor/volume/volume-pause.ts";
 import type { RevertRequest } from "#api/workload/rawstor/volume/volume-revert.ts";
-import { snapshotOf, type SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import type { SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import { KubeError, type KubeClient } from "#workloads/platform/kube/index.ts";
 

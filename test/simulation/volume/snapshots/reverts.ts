@@ -9,6 +9,8 @@ import { RawstorError } from "#workloads/rawstor/index.ts";
 import type { SimClient } from "../sim-target.ts";
 import type { SnapshotWorld } from "./world.ts";
 
+type Request = Extract<RevertRequest, { kind: "request-revert" }>;
+
 const POLL_MS = 500;
 
 /** The reverts of one world. */
@@ -17,7 +19,7 @@ export class Reverts {
   mds: SimClient = { node: "node-m", isDead: true };
   readonly #world: SnapshotWorld;
   /** The requests that the map has accepted. */
-  readonly #accepted: Extract<RevertRequest, { kind: "request-revert" }>[] = [];
+  readonly #accepted: Request[] = [];
   #count = 0;
 
   constructor(world: SnapshotWorld) {
@@ -44,18 +46,27 @@ export class Reverts {
     const request = { kind: "request-revert", id, snapshotId, safety } as const;
     world.note(`${id} asks for ${snapshotId}`);
     const wasCopying = isCopyingBack(maps.spec);
-    maps.change(request);
+    this.#apply(request);
     const isAccepted = maps.spec.reverts?.last?.id === id;
     if (!isAccepted) world.count("revert-refused");
     else if (wasCopying) world.count("revert-replaced");
     if (isAccepted) this.#accepted.push(request);
-    if (snapshotOf(maps.spec, safety.id) !== undefined) world.judge.requested(safety.id);
     return isAccepted;
   }
 
   /** Applies all requests again, as GitOps does. */
   repeatRequests(): void {
-    for (const request of this.#accepted) this.#world.stripes[0].maps.change(request);
+    for (const request of this.#accepted) this.#apply(request);
+  }
+
+  /** A restored map has forgotten a request that had no effect yet, and accepts it again. */
+  #apply(request: Request): void {
+    const { stripes, judge } = this.#world;
+    const outcome = stripes[0].maps.change(request);
+    const { id } = request.safety;
+    if (outcome.kind === "changed" && snapshotOf(outcome.spec, id)?.state === "Pending") {
+      judge.requested(id);
+    }
   }
 
   /** Does the copying of mds for ever. */

@@ -275,6 +275,12 @@ export const suite: Suite = {
     "layer-repaired": 25,
     "damaged-everywhere": 50,
     "snapshot-read": 6_000,
+    reverted: 200,
+    "reverted-striped": 400,
+    "revert-interrupted": 100,
+    "revert-mds-crash": 900,
+    "revert-old-map": 300,
+    "revert-replaced": 500,
   },
   runSeed: simulateSnapshots,
 };
