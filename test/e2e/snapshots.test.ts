@@ -293,11 +293,13 @@ it("a claim is reverted in place to a snapshot from before its growth, and that 
       .finally(async () => say(`${value}: ${await read()}`));
     return await read();
   };
-  const write = "head -c 4194304 /dev/urandom >/data/file; sync; cksum /data/file";
+  const write = "head -c 4194304 /dev/urandom >/data/file; sync; sha256sum /data/file";
   const sizeOf = async () => Number(await run("df -m /data | awk 'END { print $(NF - 4) }'"));
   if ((await kube.get("volumesnapshotclass", "rawstor").catch(() => undefined)) === undefined) {
     await deploySnapshots(world.cluster, say);
   }
+  // The disks have no room beside the volumes of the tests above.
+  await kube.run("delete", "statefulsets,pvc,volumesnapshots", "--all", "--timeout=120s");
   await kube.apply(JSON.stringify(claimUser(user)));
   await scale(1);
   const monday = await run(write);
@@ -309,7 +311,7 @@ it("a claim is reverted in place to a snapshot from before its growth, and that 
   await scale(0);
   const [, safety = ""] = /VolumeSnapshot (\S+)/.exec(await revert("monday/2", "Done")) ?? [];
   await scale(1);
-  expect(await run("cksum /data/file")).toBe(monday);
+  expect(await run("sha256sum /data/file")).toBe(monday);
   expect(await sizeOf()).toBeGreaterThan(40);
 
   await scale(0);
@@ -317,7 +319,7 @@ it("a claim is reverted in place to a snapshot from before its growth, and that 
   // GitOps puts an earlier value back while the volume is detached.
   await revert("monday/2", "Ignored");
   await scale(1);
-  expect(await run("cksum /data/file")).toBe(tuesday);
+  expect(await run("sha256sum /data/file")).toBe(tuesday);
 
   const name = `pvc-${String((await kube.get("pvc", claim))?.metadata.uid)}`;
   const countOf = async () => (await kube.get("rvol", name))?.status?.["snapshotCount"];

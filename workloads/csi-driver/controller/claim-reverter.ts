@@ -136,7 +136,8 @@ export class ClaimReverter {
       return;
     }
     // The report keeps the request open even if the user removes the annotation.
-    if (await this.#report(request, { phase: "Pending", message: "Checking the request" })) {
+    const isShown = claim.metadata.annotations?.[ANNOTATIONS.revertStatus] === `${value}: Pending`;
+    if (isShown || (await this.#report(request, { phase: "Pending", message: "Checking" }))) {
       await changeEntry(this.#kube, { mapId: map.metadata.name, id }, () => change);
     }
   }
