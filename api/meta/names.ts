@@ -108,7 +108,7 @@ export const ANNOTATIONS = {
   deleteData: "rawstor.io/delete-data",
   /** On a RawstorMap with snapshots: the file system of its claim; empty for a raw block volume. */
   fileSystem: "rawstor.io/file-system",
-  /** On a claim: `SNAPSHOT` or `SNAPSHOT/LABEL`. Each new value reverts it to that VolumeSnapshot. */
+  /** On a claim: `SNAPSHOT` or `SNAPSHOT/LABEL`. A new value reverts it to that VolumeSnapshot. */
   revertTo: "rawstor.io/revert-to",
   /** On a claim, from the driver: that value, a colon, and the phase of the request. */
   revertStatus: "rawstor.io/revert-status",

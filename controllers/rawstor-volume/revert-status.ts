@@ -27,6 +27,7 @@ export function withRevertStatus({ map }: Observed, status: Status): Status {
 function textOf(revert: MapRevert, trouble: string | undefined): string {
   const { state, snapshotId, doneBytes = 0, totalBytes = Infinity } = revert;
   if (state === "Preparing") return "taking the safety snapshot";
-  const text = `reverting to snapshot ${snapshotId}: ${Math.floor((100 * doneBytes) / totalBytes)}%`;
+  const percent = Math.floor((100 * doneBytes) / totalBytes);
+  const text = `reverting to snapshot ${snapshotId}: ${percent}%`;
   return trouble === undefined ? text : `${text}; ${trouble}`;
 }

@@ -273,7 +273,7 @@ it("a snapshot of XFS restores into a larger claim, whose file system grows", as
   expect(Number(mebibytes)).toBeGreaterThan(300);
 }, 600_000);
 
-it("a claim is reverted in place to a snapshot from before its growth, and that is undone", async () => {
+it("a claim is reverted to a snapshot from before its growth, and that is undone", async () => {
   const { kube } = world;
   const [claim, pod] = ["data-reverted-0", "reverted-0"];
   const user = { name: "reverted", image: resticImage, script: "exec sleep 3600", size: "32Mi" };

@@ -30,7 +30,7 @@ interface Content {
   readonly status?: { readonly snapshotHandle?: string };
 }
 
-/** The id of the map's entry behind a VolumeSnapshot of the claim's namespace, or why it has none. */
+/** The map's entry behind a VolumeSnapshot of the claim's namespace, or why it has none. */
 export async function findSnapshotId(
   kube: KubeClient,
   { metadata: { namespace } }: Claim,

@@ -24,7 +24,7 @@ export function isNeededByRevert(spec: Reverts, id: string): boolean {
 
 /**
  * Whether a target's record knows of a beginning or an end of copying that the map does not. The
- * map is then outdated, even if failed attempts to open it have raised its epoch above the record's.
+ * map is then outdated, even if failed opens have raised its epoch above the record's.
  */
 export function knowsLaterRevert(record: Reverts, map: Reverts): boolean {
   const epochOf = ({ reverts }: Reverts): number =>
