@@ -93,6 +93,8 @@ export const ANNOTATIONS = {
   spreadRelaxed: "oaas.io/spread-relaxed",
   /** On the pods of targets: the pods that have the label `vacated`, separated by commas. */
   vacatedPods: "rawstor.io/vacated-pods",
+  /** On a RawstorVolume: FROM or FROM:TO moves its copies off the OstTarget FROM. */
+  moveCopy: "rawstor.io/move-copy",
   /** Names the stale copy that may become the current one of a lost volume. */
   promoteCopy: "rawstor.io/promote-copy",
   /**

@@ -108,6 +108,7 @@ spec:
             - --leader-election
             - --http-endpoint=:8082
             - --timeout=120s
+            - --retry-interval-max=30s
           livenessProbe:
             httpGet: { path: /healthz/leader-election, port: 8082 }
             initialDelaySeconds: 10

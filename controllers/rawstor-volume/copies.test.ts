@@ -24,6 +24,7 @@ interface TargetState {
   readonly zone?: string;
   readonly isDown?: boolean;
   readonly isFull?: boolean;
+  readonly isCordoned?: boolean;
   readonly labels?: Readonly<Record<string, string>>;
 }
 
@@ -53,7 +54,11 @@ class World {
   target(name: string, state: TargetState = {}): void {
     const { freeGiB = 5_000, usedGiB = 0, diskFreeGiB = 5_000, zone = name } = state;
     const metadata = { name, ...(state.labels && { labels: state.labels }) };
-    const spec = { nodeName: name, path: "/disk" };
+    const spec = {
+      nodeName: name,
+      path: "/disk",
+      ...(state.isCordoned && { maintenance: "Cordon" }),
+    };
     this.server.userApply(KINDS.Node, { apiVersion: "v1", kind: "Node", metadata });
     this.server.userApply(OST_TARGET, {
       apiVersion,
@@ -375,4 +380,29 @@ it("a volume of one copy has the condition Redundant only while that copy fails"
   world.target("a");
   await world.run();
   expect(said()?.sort()).toEqual(["Allocated=True", "Ready=True"]);
+});
+
+it.each<readonly [string, TargetState, TargetState, string]>([
+  ["the newest of equals", {}, {}, "a b c:retiring"],
+  ["on a cordoned target", { isCordoned: true }, { freeGiB: 1 }, "a:retiring b c"],
+  ["on the fullest target", { freeGiB: 9 }, { freeGiB: 1 }, "a b:retiring c"],
+  ["on a target that is down", { isCordoned: true }, { isDown: true }, "a b:retiring c"],
+  ["in a shared failure domain", { freeGiB: 1 }, { zone: "c", freeGiB: 9 }, "a b:retiring c"],
+])("the surplus copy is the one %s", async (_what, a, b, want) => {
+  world.target("a", a);
+  world.target("b", b);
+  world.target("c");
+  world.volume("v", ["a", "b", "c"], { redundancy: { copies: 2 }, failureDomain: "Zone" });
+  await world.run();
+  expect(world.copies("v")).toBe(want);
+});
+
+it("status follows the least room among the targets, and an emptier target moves nothing", async () => {
+  for (const name of ["a", "b", "empty"]) world.target(name);
+  world.volume("v", ["a", "b"]);
+  await world.run();
+  world.target("b", { freeGiB: 17 / 1024 });
+  await world.run();
+  expect(world.status("v")).toMatchObject({ room: "17Mi", diskFree: "4.8Ti" });
+  expect(world.copies("v")).toBe("a b");
 });

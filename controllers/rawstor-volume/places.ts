@@ -4,7 +4,11 @@ import { conditions } from "#api/meta/index.ts";
 import type { MapCopy, OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
-import { copyBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
+import {
+  copyBytesOf,
+  growthBytesOf,
+  movedBytesOf,
+} from "#api/workload/rawstor/volume/volume-space.ts";
 import type { Live, Reader, Tally } from "#controllers/runtime/index.ts";
 
 import { MAP, TARGET } from "./indexes.ts";
@@ -27,28 +31,64 @@ const ALL_BYTES: Tally<RawstorMap> = {
 const UNALLOCATED_BYTES: Tally<RawstorMap> = {
   kind: MAP,
   name: "unallocated-bytes",
-  amounts: (map) =>
-    map.spec.copies
-      .filter(({ retiring }) => retiring !== true)
-      .map((copy) => [copy.target, unallocatedBytes(map, copy)]),
+  amounts: (map) => activeCopies(map).map((copy) => [copy.target, unallocatedBytes(map, copy)]),
 };
 
 /** A rebuild allocates the volume when it begins, and the layers of its snapshots later. */
 function unallocatedBytes({ spec, status }: RawstorMap, { state, disk }: MapCopy): number {
-  const bytes = copyBytesOf(spec, status?.snapshots);
+  const bytes = copyBytesOf(spec, status?.snapshots) + growthBytesOf(spec);
   if (spec.epoch === 0 || (state === "Out" && disk === undefined)) return bytes;
   return state === "Syncing" ? bytes - spec.sizeBytes : 0;
 }
 
-/** The sums of the two tallies, by target. */
+/** The room of every copy that stays. A move counts as complete from its first moment. */
+const LOAD_BYTES: Tally<RawstorMap> = {
+  kind: MAP,
+  name: "load-bytes",
+  amounts: (map) => {
+    const active = isReleasing(map) ? [] : activeCopies(map);
+    return active
+      .filter(({ target }) => !active.some(({ move }) => move?.from === target))
+      .map(({ target }) => [target, movedBytesOf(map.spec, map.status?.snapshots)]);
+  },
+};
+
+/** A small copy counts as this much work, because it mostly waits for mds. */
+const BUSY_BYTES_MIN = 128 * 2 ** 20;
+
+/** The moves from and to each target, and the rebuilds on it. */
+const BUSY_BYTES: Tally<RawstorMap> = {
+  kind: MAP,
+  name: "busy-bytes",
+  amounts: (map) =>
+    activeCopies(map)
+      .flatMap(({ target, state, move }) => {
+        if (move !== undefined) return [target, move.from];
+        return state === "Syncing" ? [target] : [];
+      })
+      .map((target) => [target, Math.max(BUSY_BYTES_MIN, map.spec.sizeBytes)]),
+};
+
+function activeCopies({ spec }: RawstorMap): readonly MapCopy[] {
+  return spec.copies.filter(({ retiring }) => retiring !== true);
+}
+
+/** The sums of the tallies, by target. */
 interface Promised {
+  readonly load: ReadonlyMap<string, number>;
+  readonly busy: ReadonlyMap<string, number>;
   readonly all: ReadonlyMap<string, number>;
   readonly unallocated: ReadonlyMap<string, number>;
 }
 
 /** Every target as a place for data. The cost does not depend on the number of maps. */
 export function placesOf(reader: Reader): readonly Place[] {
-  const promised = { all: reader.sums(ALL_BYTES), unallocated: reader.sums(UNALLOCATED_BYTES) };
+  const promised = {
+    all: reader.sums(ALL_BYTES),
+    unallocated: reader.sums(UNALLOCATED_BYTES),
+    load: reader.sums(LOAD_BYTES),
+    busy: reader.sums(BUSY_BYTES),
+  };
   return reader.list(TARGET).map((target) => placeOf(target, promised));
 }
 
@@ -76,6 +116,9 @@ function placeOf(target: Live<OstTarget>, promised: Promised): Place {
     zone: status?.topology?.zone,
     weight,
     totalBytes,
+    limitBytes: (totalBytes * (spec.overcommitPercent ?? 100)) / 100,
+    loadBytes: promised.load.get(metadata.name) ?? 0,
+    busyBytes: promised.busy.get(metadata.name) ?? 0,
     freeBytes: Math.max(0, availableBytes - comingBytes),
     availableBytes,
     diskFreeBytes: status?.capacity?.diskFreeBytes,

@@ -17,7 +17,8 @@ import type { Warning } from "#controllers/objects/index.ts";
 import { canonicalQuantity, present, warningsOf } from "#controllers/objects/index.ts";
 
 import { damageText } from "./plan/damage-text.ts";
-import { fullTargets, leastDiskFree } from "./plan/full-disks.ts";
+import { fullTargets, leastFree } from "./plan/full-disks.ts";
+import { spreadCount } from "./plan/kept-copies.ts";
 import { sizeText } from "./plan/placement.ts";
 import type { Observed, ObservedMap, VolumePlan } from "./plan/plan.ts";
 import { DATA_DELETED, servedCopies, volumeIdOf, wasAllocated } from "./plan/plan.ts";
@@ -52,7 +53,7 @@ export function computeStatus(
   const ready = map?.isPaused === true ? PAUSED : readyWord(observed, allocated);
   const troubles = [...diskFull(observed), ...mountFailed(map)];
   return {
-    fields: { ...fieldsOf(observed), ...present({ locality: plan.locality }) },
+    fields: { ...fieldsOf(observed), ...present({ locality: plan.locality, move: plan.move }) },
     conditions: [
       { type: conditions.READY, ...ready },
       { type: conditions.ALLOCATED, ...allocated },
@@ -88,7 +89,7 @@ function fieldsOf({ volume, map, places }: Observed): VolumeFields {
   }
   const { copies, sizeBytes, policy, epoch } = map.spec;
   const { totalBytes, doneBytes } = map.status?.work ?? {};
-  const current = epoch === 0 ? 0 : servedCopies({ places }, map).length;
+  const current = epoch === 0 ? 0 : spreadCount(map.spec, servedCopies({ places }, map), places);
   const isWhole = current >= policy.copies;
   const damage = servedCopies({ places }, map).map(
     ({ target }) => places.find((one) => one.target === target)?.damage ?? [],
@@ -110,7 +111,8 @@ function fieldsOf({ volume, map, places }: Observed): VolumeFields {
       ? suspectRangesOf({ id: volumeIdOf(volume), sizeBytes }, damage)
       : undefined,
     node: attachmentOf(map.spec)?.node,
-    diskFree: leastDiskFree(copies, places),
+    room: leastFree(copies, places, "availableBytes"),
+    diskFree: leastFree(copies, places, "diskFreeBytes"),
     rebuild:
       totalBytes === undefined || copiesIn(map.spec, "Syncing").length === 0
         ? undefined
@@ -165,7 +167,7 @@ function redundantWord(
   const { spec, status } = map;
   // Check the targets too, since the map marks a copy as out only once a client misses it.
   const served = servedCopies({ places }, map);
-  const count = served.length;
+  const count = spreadCount(spec, served, places);
   const damage = damageText({ id: volumeIdOf(volume), stripe }, served, places);
   const counted = `${count} of ${spec.policy.copies} copies are current`;
   const message = damage === undefined ? counted : `${counted}; ${damage}`;

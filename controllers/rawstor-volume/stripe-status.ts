@@ -5,7 +5,7 @@ import type { MapStripe, RedundancyCounts } from "#api/rawstor/v1alpha1/index.ts
 import { stripeIdOf, volumeBytesOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import { canonicalQuantity, present, warningsOf } from "#controllers/objects/index.ts";
 
-import { leastDiskFree } from "./plan/full-disks.ts";
+import { leastFree } from "./plan/full-disks.ts";
 import type { Observed, ObservedMap, VolumePlan } from "./plan/plan.ts";
 import { computeStatus, ratioOf, type VolumeFields } from "./status.ts";
 
@@ -39,7 +39,10 @@ export function computeVolumeStatus(observed: Observed, plan: VolumePlan): Statu
   const full = own.conditions.some(isFull) ? [] : merged.filter(isFull);
   return {
     ...own,
-    fields: fieldsOf(observed, [first, ...laterStripes], { layout, all }),
+    fields: {
+      ...fieldsOf(observed, [first, ...laterStripes], { layout, all }),
+      ...present({ move: plan.move }),
+    },
     conditions: [...merged, ...others],
     events: [...own.events, ...warningsOf(full, observed.volume.status?.conditions)],
   };
@@ -132,7 +135,8 @@ function fieldsOf(
     chunks,
     targets: new Set(copies.map(({ target }) => target)).size,
     redundancy: { whole: counted("whole"), degraded: counted("degraded"), lost: counted("lost") },
-    diskFree: leastDiskFree(copies, places),
+    room: leastFree(copies, places, "availableBytes"),
+    diskFree: leastFree(copies, places, "diskFreeBytes"),
     rebuild:
       rebuilds.length === 0
         ? undefined

@@ -32,7 +32,9 @@ export const targetWatches = [
   }),
   watch<OstTarget>({
     kind: TARGET,
-    matters: differsIn(({ status }) => diskFreeText(status?.capacity?.diskFreeBytes ?? 0)),
+    matters: differsIn((target) =>
+      [availableBytesOf(target), target.status?.capacity?.diskFreeBytes ?? 0].map(diskFreeText),
+    ),
     wakes: volumesOn,
   }),
   watch<OstTarget>({

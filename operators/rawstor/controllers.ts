@@ -36,6 +36,7 @@ export interface ControllerSettings extends Pick<
   readonly targetPriorityClass?: string;
   readonly publishedProtocol?: boolean;
   readonly requireAdoptableBy?: boolean;
+  readonly rebalance?: boolean;
 }
 
 /** The controllers of this operator; RBAC is generated from what they declare. */
@@ -46,7 +47,7 @@ export function controllersOf(
 ): readonly AnyController[] {
   const { ostImage: image, namespace, allowedPathPrefixes, replaceAfterSeconds } = settings;
   const { imagePullSecrets, targetPriorityClass: priorityClassName } = settings;
-  const { publishedProtocol, requireAdoptableBy = false } = settings;
+  const { publishedProtocol, requireAdoptableBy = false, rebalance = false } = settings;
   return [
     ostTargetController(
       {
@@ -67,6 +68,7 @@ export function controllersOf(
         exportImage: image,
         imagePullSecrets,
         requireAdoptableBy,
+        rebalance,
       },
       ports.volume,
     ),

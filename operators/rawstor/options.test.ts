@@ -10,6 +10,8 @@ it.each([
   [["--target-priority-class=storage"], { targetPriorityClass: "storage" }],
   [[], { s3: false, publishedProtocol: true, requireAdoptableBy: false }],
   [["--published-protocol=false"], { publishedProtocol: false }],
+  [[], { rebalance: false }],
+  [["--rebalance"], { rebalance: true }],
   [["--require-adoptable-by"], { requireAdoptableBy: true }],
   [["--s3", "--s3-image=s3:1"], { s3: true, s3Image: "s3:1" }],
   [["--target-priority-class="], { targetPriorityClass: "" }],

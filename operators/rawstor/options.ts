@@ -38,6 +38,8 @@ export interface OperatorOptions extends CommonOptions {
   readonly publishedProtocol: boolean;
   /** Whether a retained map that names no namespace is closed to adoption. */
   readonly requireAdoptableBy: boolean;
+  /** Whether copies move from fuller targets to emptier ones. */
+  readonly rebalance: boolean;
   /** The uid of the cluster that is recorded on the disks; this cluster's by default. */
   readonly disksOfCluster?: string;
   /** Whether S3Store, S3Bucket and S3Key are served. */
@@ -93,7 +95,8 @@ function addAccessFlags(program: Command): Command {
       "--require-adoptable-by",
       "refuse the adoption of a RawstorMap without the annotation rawstor.io/adoptable-by",
       false,
-    );
+    )
+    .option("--rebalance", "move copies from fuller targets to emptier ones", false);
 }
 
 function command(env: Environment): Command {

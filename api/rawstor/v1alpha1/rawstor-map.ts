@@ -170,7 +170,23 @@ export interface MapCopy {
   readonly retiring?: boolean;
   /** Last epoch in which it was current; it lacks later snapshots. Default: it has none. */
   readonly currentUntilEpoch?: Int64;
+  /** Set while it takes the place of another copy. Default: it does not. */
+  readonly move?: CopyMove;
 }
+
+/** The move of a copy to another target. */
+export interface CopyMove {
+  /** The OstTarget whose copy is removed once the new one is current. */
+  readonly from: DnsName;
+  /** Why the copy moves. */
+  readonly reason: MoveReason;
+}
+
+/**
+ * Growth, Snapshot: the old target lacks room for it. Request: the annotation rawstor.io/move-copy.
+ * Locality: policy.locality Preferred. Rebalancing: the old target is fuller than others.
+ */
+export type MoveReason = "Growth" | "Snapshot" | "Request" | "Locality" | "Rebalancing";
 
 /**
  * Current: has every write, and is read. Syncing: takes every write, and what it lacks is copied.

@@ -33,7 +33,9 @@ import type { CopyState, SnapshotState } from "./rawstor-map.ts";
  *   {name: "Reason", condition: "Ready", field: "reason"},
  *   {name: "Redundant", condition: "Redundant"},
  *   {name: "Node", type: "string", jsonPath: ".status.node"},
- *   {name: "Disk-Free", type: "string", jsonPath: ".status.diskFree"},
+ *   {name: "Room", type: "string", jsonPath: ".status.room"},
+ *   {name: "Move", type: "string", jsonPath: ".status.move.summary"},
+ *   {name: "Disk-Free", type: "string", jsonPath: ".status.diskFree", priority: 1},
  *   {name: "Snapshots", type: "integer", jsonPath: ".status.snapshotCount"},
  *   {name: "Snapshot-Space", type: "string", jsonPath: ".status.snapshotSpace"},
  *   {name: "Endpoint", type: "string", jsonPath: ".status.endpoint", priority: 1},
@@ -261,6 +263,14 @@ export interface RawstorVolumeStatus extends StatusBase {
   readonly node?: DnsName;
   /** With policy.locality Preferred: whether that node has a copy. */
   readonly locality?: VolumeLocality;
+  /** The copy that moves to another target, or that should and cannot. */
+  readonly move?: VolumeMove;
+  /**
+   * Least room for growth and snapshots among the targets of its copies, such as 17Mi.
+   *
+   * @maxLength 16
+   */
+  readonly room?: string;
   /**
    * Least free space among the file systems that hold its copies, rounded down, such as 1.8Gi.
    *
@@ -364,6 +374,22 @@ export interface RebuildProgress {
   readonly doneBytes: Int64;
   /** Fraction of the bytes that is copied. */
   readonly ratio?: Ratio;
+}
+
+/** The move of a copy. */
+export interface VolumeMove {
+  /**
+   * The reason and the targets, such as "Growth: a to b", "Growth: blocked" or "Request: done".
+   *
+   * @maxLength 600
+   */
+  readonly summary: string;
+  /**
+   * What moves and why, or why it cannot.
+   *
+   * @maxLength 4096
+   */
+  readonly message: string;
 }
 
 /** The local copy of an attached volume. */

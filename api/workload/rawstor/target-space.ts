@@ -20,14 +20,16 @@ export function freeByDomain(
   return domains;
 }
 
-function takesVolumes({ metadata, spec, status }: OstTarget): boolean {
+/** Whether new copies may be placed on the target. */
+export function takesVolumes({ metadata, spec, status }: OstTarget): boolean {
   const { maintenance, weight } = effectiveOstTarget(spec);
   const isReady = status?.conditions?.some((one) => one.type === "Ready" && one.status === "True");
   const isGoing = (metadata as { readonly deletionTimestamp?: unknown }).deletionTimestamp;
   return isReady === true && isGoing === undefined && maintenance === "None" && weight > 0;
 }
 
-function domainOf(
+/** The failure domain of a target; undefined if its rack or zone is unknown. */
+export function domainOf(
   { metadata, spec, status }: OstTarget,
   domain: FailureDomain,
 ): string | undefined {

@@ -1,14 +1,14 @@
 // Keeps the copies of one map on targets that serve, whether a RawstorVolume owns the map or its
 // data is retained. Pure.
-import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { parseVolumeTrouble } from "#api/workload/older-texts.ts";
+import type { MapCopy, MapWork, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { namesInFailure, parseVolumeTrouble } from "#api/workload/older-texts.ts";
 import { isImmutable } from "#api/workload/rawstor/volume/immutable-volume.ts";
 import { changeMap, copiesIn, type WantedChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import { copyBytesOf, reserveBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
 
 import type { Copies, CopiesPlan } from "./copies-plan.ts";
 import { withoutOvercommitted } from "./immutable.ts";
-import { keptCopies } from "./locality.ts";
+import { isUp, keptCopies } from "./kept-copies.ts";
 import { place, type Place, type Placement } from "./placement.ts";
 
 /** A target that has not served for `replaceAfterMs` is replaced. */
@@ -28,8 +28,10 @@ const REPLACE_NEW_AFTER_MS = 60_000;
 /** Follows disks and addresses of the targets, then adds and retires copies. */
 export function planCopies(copies: Copies, places: readonly Place[], timing: Timing): CopiesPlan {
   const usable = isImmutable(copies.spec) ? withoutOvercommitted(places) : places;
-  const wanted = startWithoutLost(copies.spec, places) ?? copiesWanted(copies, usable, timing);
-  const changes = [...followTargets(copies.spec, places), ...wanted.changes];
+  const stays = stayingCopies(copies, usable, timing);
+  const wanted = startWithoutLost(copies.spec, places) ?? copiesWanted(copies, stays, usable);
+  const ended = endedMoves(copies.spec, stays, places);
+  const changes = [...followTargets(copies.spec, places), ...ended, ...wanted.changes];
   const waitsMs = places
     .filter(({ target }) => copies.spec.copies.some((copy) => copy.target === target))
     .map((one) => lostInMs(copies.spec, one, timing))
@@ -69,11 +71,16 @@ function lacksRoom(given: Copies, { state, disk }: MapCopy, at: Place): boolean 
   const { spec, work, snapshots } = given;
   if (state === "Current" || at.downSinceMs !== undefined) return false;
   if (at.isFull === true) return true;
-  // Any other trouble may date from a past outage.
-  const hasFailed = parseVolumeTrouble(work?.trouble).isNoRoom;
+  const hasFailed = hasRefused(work, at.target);
   if (disk !== undefined || (state === "Syncing" && !hasFailed)) return false;
   const neededBytes = copyBytesOf(spec, snapshots) + (hasFailed ? reserveBytesOf(spec) : 0);
   return (at.availableBytes ?? Infinity) < neededBytes;
+}
+
+/** Whether the client's last report says that this target had no room. */
+export function hasRefused(work: MapWork | undefined, target: string): boolean {
+  const { trouble = "" } = work ?? {};
+  return parseVolumeTrouble(trouble).isNoRoom && namesInFailure(trouble).includes(target);
 }
 
 function followTargets(spec: RawstorMapSpec, places: readonly Place[]): readonly WantedChange[] {
@@ -90,22 +97,48 @@ function followTargets(spec: RawstorMapSpec, places: readonly Place[]): readonly
   return wanted;
 }
 
-/**
- * Adds a copy for each one that is lost, is on a drained target, has no room to be rebuilt, or is
- * missing since the policy changed. Once enough copies are current, retires all others.
- */
-function copiesWanted(given: Copies, places: readonly Place[], timing: Timing): CopiesPlan {
-  const { spec } = given;
-  const placeOf = (target: string): Place | undefined =>
-    places.find((one) => one.target === target);
-  const isNew = spec.epoch === 0;
-  const stays = spec.copies.filter((copy) => {
-    const found = placeOf(copy.target);
+/** The copies that are not retiring, lost, on a drained target, or without room to be rebuilt. */
+function stayingCopies(
+  given: Copies,
+  places: readonly Place[],
+  timing: Timing,
+): readonly MapCopy[] {
+  return given.spec.copies.filter((copy) => {
+    const found = places.find(({ target }) => target === copy.target);
     if (copy.retiring === true || found === undefined || found.isLeaving === true) return false;
-    return lostInMs(spec, found, timing) > 0 && !lacksRoom(given, copy, found);
+    return lostInMs(given.spec, found, timing) > 0 && !lacksRoom(given, copy, found);
   });
+}
+
+/**
+ * A move ends when its old copy has left, when its new copy is given up, or when the volume needs
+ * both because it has lost a third one.
+ */
+function endedMoves(
+  spec: RawstorMapSpec,
+  stays: readonly MapCopy[],
+  places: readonly Place[],
+): readonly WantedChange[] {
+  const needed = keptCopies(spec, stays, places).slice(0, spec.policy.copies);
+  return spec.copies.flatMap(({ target, retiring, move }) => {
+    if (move === undefined) return [];
+    const old = spec.copies.find((one) => one.target === move.from);
+    const hasLeft = old === undefined || (old.state === "Out" && old.retiring === true);
+    const isNeeded = [move.from, target].every((name) => needed.some((one) => one.target === name));
+    return hasLeft || retiring === true || isNeeded ? [{ kind: "end-move", target } as const] : [];
+  });
+}
+
+/** Adds the copies that the policy lacks. Once enough copies are current, retires all others. */
+function copiesWanted(
+  given: Copies,
+  stays: readonly MapCopy[],
+  places: readonly Place[],
+): CopiesPlan {
+  const { spec } = given;
+  const isNew = spec.epoch === 0;
   const { copies } = spec.policy;
-  const count = copies - keptCopies(given, stays, places).length;
+  const count = copies - keptCopies(spec, stays, places).length;
   if (count > 0) {
     const found = placeMore(given, { stays, count }, places);
     if (found.kind === "short") return { changes: [], shortage: found.message };
@@ -117,9 +150,13 @@ function copiesWanted(given: Copies, places: readonly Place[], timing: Timing): 
     return { changes: fresh.map((copy) => ({ kind: "add", copy })) };
   }
   const synced = stays.filter(({ state }) => state === "Current");
-  const current = keptCopies(given, synced, places);
+  const current = keptCopies(spec, synced, places);
   if (isNew || current.length < copies) return { changes: [] };
-  const surplus = synced.filter((one) => !current.slice(0, copies).includes(one));
+  const kept = current.slice(0, copies);
+  // The map calls a copy current until a client misses it, so its target must be up as well.
+  const surplus = kept.every((copy) => isUp(copy, places))
+    ? synced.filter((one) => !kept.includes(one))
+    : [];
   const going = spec.copies.filter((one) => !stays.includes(one) || surplus.includes(one));
   return {
     changes: going

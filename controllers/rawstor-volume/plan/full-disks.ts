@@ -13,12 +13,14 @@ export function fullTargets(
     .map(({ target }) => target);
 }
 
-/** The least free space among the targets of these copies; undefined if none reports. */
-export function leastDiskFree(
+/** The least free space among the targets of the copies that stay; undefined if none reports. */
+export function leastFree(
   copies: readonly MapCopy[],
   places: readonly Place[],
+  measure: "availableBytes" | "diskFreeBytes",
 ): string | undefined {
-  const known = holders(copies, places).flatMap(({ diskFreeBytes }) => diskFreeBytes ?? []);
+  const staying = copies.filter(({ state, retiring }) => state !== "Out" || retiring !== true);
+  const known = holders(staying, places).flatMap((one) => one[measure] ?? []);
   return known.length === 0 ? undefined : diskFreeText(Math.min(...known));
 }
 

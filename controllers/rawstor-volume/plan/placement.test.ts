@@ -72,6 +72,13 @@ describe("place", () => {
     expect(counts.c / rounds).toBeCloseTo(0.5, 1);
   });
 
+  it("gives a target a share in proportion to its free room", () => {
+    const all = [target("a", { freeBytes: 10 * GIB }), target("b", { freeBytes: 90 * GIB })];
+    const wishes = Array.from({ length: 2_000 }, (_, i) => wanted({ volumeId: `v${i}`, count: 1 }));
+    const onFuller = wishes.filter((wish) => namesOf(wish, all)[0] === "a");
+    expect(onFuller.length / wishes.length).toBeCloseTo(0.1, 1);
+  });
+
   it.each<readonly [string, Partial<Placing>, readonly Place[], string]>([
     ["no target", {}, [], "2 hosts with 1Gi free wanted; there is no OstTarget"],
     [

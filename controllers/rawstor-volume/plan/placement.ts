@@ -1,8 +1,8 @@
 // Places the copies of a volume by weighted rendezvous hashing over failure domains. Every target
-// gets a score from the volume's id and its own name, scaled by its weight. The highest scores win,
-// with at most one target per failure domain. A new target therefore takes its share of new
-// volumes, and removing a target moves only its own copies. Pure. Source: Highest Random Weight,
-// weighted by -w/ln(u) (Schindelhauer and Schomaker, 2005).
+// gets a score from the volume's id and its own name, scaled by its weight and its free room. The
+// highest scores win, with at most one target per failure domain. An empty target therefore takes
+// more new copies than a full one. Scores choose only new places, so they never move a copy. Pure.
+// Source: Highest Random Weight, weighted by -w/ln(u) (Schindelhauer and Schomaker, 2005).
 import { sha256, type LabelSelector } from "#api/meta/index.ts";
 import type { FailureDomain, ObjectDamage } from "#api/rawstor/v1alpha1/index.ts";
 import { utf8Encode } from "#api/base/index.ts";
@@ -21,9 +21,15 @@ export interface Place {
   readonly host: string;
   readonly rack: string | undefined;
   readonly zone: string | undefined;
-  /** The target's weight relative to targets of the same size, in percent. */
+  /** The target's weight relative to targets with the same free room, in percent. */
   readonly weight: number;
   readonly totalBytes: number;
+  /** The sum of sizes that the target admits: more than `totalBytes` if it is overcommitted. */
+  readonly limitBytes?: number;
+  /** The room that the maps claim on the target once their moves have ended. */
+  readonly loadBytes?: number;
+  /** The size of the moves from and to the target and of its rebuilds; see `places.ts`. */
+  readonly busyBytes?: number;
   /** The free space, less the space promised to copies that are being created. */
   readonly freeBytes: number;
   /** The space that the target reports as available for new copies, before any promises. */
@@ -134,12 +140,12 @@ function byDraw({ volumeId, avoid = [] }: Placing, places: readonly Place[]): re
   return drawn.map(({ one }) => one);
 }
 
-/** The target's pseudo-random score for this volume, scaled by its weight. */
+/** The target's pseudo-random score for this volume, scaled by its weight and free room. */
 function draw(volumeId: string, one: Place): number {
   const digest = sha256(utf8Encode(`${volumeId}/${one.target}`));
   const view = new DataView(digest.buffer, digest.byteOffset, digest.byteLength);
   const unit = (view.getUint32(0) * 2 ** 20 + (view.getUint32(4) >>> 12) + 0.5) / 2 ** 52;
-  return (-1 / Math.log(unit)) * one.weight * one.totalBytes;
+  return (-1 / Math.log(unit)) * one.weight * one.freeBytes;
 }
 
 const REASONS_MAX = 8;

@@ -12,6 +12,7 @@ import type {
   RawstorMapStatus,
   RawstorVolume,
   VolumeLocality,
+  VolumeMove,
 } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { isDataDeleted } from "#api/workload/rawstor/claim-volume.ts";
@@ -33,7 +34,6 @@ import { accessChanges, accessOf, accessProblem } from "./access.ts";
 import { planCopies, type Copies, type Timing } from "./copies.ts";
 import type { CreateExportKey, ObservedExport } from "./export-model.ts";
 import { modeProblem, startingCopies, waitsForTargets, withoutOvercommitted } from "./immutable.ts";
-import { planLocality } from "./locality.ts";
 import type { NodeState } from "./handover.ts";
 import { passphraseChanges } from "./passphrase.ts";
 import { sizeText, type Place } from "./placement.ts";
@@ -134,6 +134,8 @@ export interface VolumePlan {
   readonly dueInMs?: number;
   /** The locality to report in the status of an attached volume that prefers a local copy. */
   readonly locality?: VolumeLocality;
+  /** The copy that moves, or that should and cannot. */
+  readonly move?: VolumeMove;
   /** For a striped volume, the part of this plan that concerns each stripe. */
   readonly stripes?: readonly VolumePlan[];
 }
@@ -150,6 +152,8 @@ export interface VolumeDefaults {
   readonly imagePullSecrets?: readonly string[];
   /** Whether a retained map that names no namespace is closed to adoption. Default false. */
   readonly requireAdoptableBy?: boolean;
+  /** Whether copies move from fuller targets to emptier ones. Default false. */
+  readonly rebalance?: boolean;
 }
 
 /** Why a volume has no map after DeleteVolume. */
@@ -216,13 +220,8 @@ export function planMap(
   const { selector } = volume.spec.policy ?? {};
   const { work, snapshots } = map.status ?? {};
   const copies = { id, spec: map.spec, selector, work, snapshots, avoid };
-  const { places } = observed;
-  const needed = planCopies(copies, places, timing);
-  const local = planLocality(copies, { places, now: timing.now, before: volume.status?.locality });
-  // Redundancy comes first, and planCopies sets a time only while a copy's target is down.
-  const { changes: _, ...waits } = { ...local, ...needed };
-  const moves = needed.changes.length > 0 ? needed.changes : local.changes;
-  const changes = [...changesOf(observed, map, effective), ...moves];
+  const { changes: ofCopies, ...waits } = planCopies(copies, observed.places, timing);
+  const changes = [...changesOf(observed, map, effective), ...ofCopies];
   const calls = changes.map((change): VolumeCall => ({ kind: "change-map", id, change }));
   return { calls, ...waits };
 }

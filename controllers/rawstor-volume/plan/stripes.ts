@@ -5,6 +5,7 @@ import type { MapStripe } from "#api/rawstor/v1alpha1/index.ts";
 import { copyBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
 import { stripeIdOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 
+import { withMoves } from "./moves/plan.ts";
 import { withPromised, type Place } from "./placement.ts";
 import type { Observed, ObservedMap, VolumeCall, VolumeDefaults, VolumePlan } from "./plan.ts";
 import { createMap, plan, planMap, wantedBytes, wasAllocated } from "./plan.ts";
@@ -12,6 +13,10 @@ import { placeStripes } from "./stripe-placement.ts";
 
 /** Decides what happens next to any volume. */
 export function planVolume(observed: Observed, now: Date, defaults: VolumeDefaults): VolumePlan {
+  return withMoves(observed, planStripes(observed, now, defaults), now, defaults);
+}
+
+function planStripes(observed: Observed, now: Date, defaults: VolumeDefaults): VolumePlan {
   const { volume, map: first, laterStripes = [] } = observed;
   const own = plan(observed, now, defaults);
   const layout = first?.spec.stripe;

@@ -258,6 +258,7 @@ function rawstor(pods: PodValues): Group {
       SWITCH,
       false,
     ),
+    rebalance: value("True moves copies from fuller targets to emptier ones.", SWITCH, false),
     operator: group("Its operator.", pods("rawstor-operator")),
     mds: group("The service that tells clients where volumes are.", {
       ...pods("rawstor-mds"),

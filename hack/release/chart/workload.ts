@@ -73,6 +73,7 @@ const SWITCHES: Readonly<Record<string, readonly (readonly [flag: string, value:
   ],
   "rawstor-operator": [
     ["s3", "($.Values.s3).enabled"],
+    ["rebalance", "$.Values.rawstor.rebalance"],
     ["require-adoptable-by", "$.Values.rawstor.requireAdoptableBy"],
     ["leave-mesh", "$.Values.leaveMesh"],
   ],

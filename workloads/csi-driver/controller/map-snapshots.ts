@@ -5,7 +5,8 @@
 // final code, and never deletes a snapshot whose id it has not received. So a call deletes its
 // entry before it fails for good. UNAVAILABLE, ABORTED and RESOURCE_EXHAUSTED are not final there.
 // @NOTE CSI prescribes RESOURCE_EXHAUSTED for a lack of room. This driver answers
-// FAILED_PRECONDITION, because the deletions that make room would otherwise wait for room.
+// FAILED_PRECONDITION, because the deletions that make room would otherwise wait for room. Only
+// while a move of a copy can make room does the entry stay.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { ANNOTATIONS } from "#api/meta/index.ts";
@@ -17,9 +18,10 @@ import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { notFound, notNow, unavailable } from "../refusals.ts";
-import { orMissing, SNAPSHOT_GROUP, type Stored } from "./kube-objects.ts";
-import { locate } from "./locate.ts";
+import { listTargets, orMissing, SNAPSHOT_GROUP, type Stored } from "./kube-objects.ts";
+import { findVolume, locate } from "./locate.ts";
 import { nameUuidOf } from "./names.ts";
+import { getsSnapshotRoom } from "./room-moves.ts";
 import { RoomRefusals } from "./room-refusals.ts";
 import type { SnapshotKey } from "./snapshot-entries.ts";
 import {
@@ -31,9 +33,12 @@ import {
   snapshotIdOf,
   snapshotLabelOf,
 } from "./snapshot-entries.ts";
+import { readStripeMaps } from "./stripe-maps.ts";
 import type { KnownSnapshot, SnapshotFilter, Snapshots, WantedSnapshot } from "./volumes.ts";
 
 const POLL_MS = 250;
+/** While a copy moves, each poll lists the targets. */
+const MOVE_POLL_MS = 2_000;
 /** The snapshotter retries after its own timeout, which is longer than this one. */
 const TAKEN_MS = 60_000;
 /** The names that a map entry can hold. CSI also allows other characters. */
@@ -107,19 +112,37 @@ async function taken(
     }
     if (entry.state === "Ready") return knownOf(map, entry);
     const isLate = performance.now() > until;
-    const cause = obstacleOf(map, entry, isLate) ?? (await observeAbandonment(kube, wanted));
+    const isMoving = await observeRoomMove(kube, map, entry);
+    const obstacle = isMoving ? undefined : obstacleOf(map, entry, isLate);
+    const cause = obstacle ?? (await observeAbandonment(kube, wanted));
     if (cause !== undefined && (await withdraw(kube, key))) {
       const failure = notNow(`the snapshot was not taken: ${cause}`);
       if (parseSnapshotFailure(cause).isNoRoom) await refusals.remember(wanted.name, failure);
       throw failure;
     }
     if (cause === undefined && isLate) {
+      if (isMoving) throw unavailable("a copy moves to a target with room: see kubectl get rvol");
       const { lease } = map.spec;
       const who = lease === undefined ? "mds" : `the client on node ${lease.node}`;
       throw unavailable(`${who} has not taken the snapshot yet: see kubectl get rvol -o wide`);
     }
-    await delay(POLL_MS);
+    await delay(isMoving ? MOVE_POLL_MS : POLL_MS);
   }
+}
+
+/** Whether a target has refused the snapshot, and the operator makes room by moving a copy. */
+async function observeRoomMove(
+  kube: KubeClient,
+  map: Stored<RawstorMap>,
+  { state, failure }: MapSnapshot,
+): Promise<boolean> {
+  const { shortage } = parseSnapshotFailure(failure);
+  const owner = map.spec.volume;
+  if (state !== "Pending" || shortage === undefined || owner === undefined) return false;
+  const volume = await findVolume(kube, `${owner.namespace}/${owner.name}`);
+  if (volume === undefined || map.metadata.deletionTimestamp !== undefined) return false;
+  const [maps, targets] = [await readStripeMaps(kube, map), await listTargets(kube)];
+  return getsSnapshotRoom({ maps, selector: volume.spec.policy?.selector, targets }, shortage);
 }
 
 /** Why waiting for a Pending or Lost snapshot is pointless; undefined if it may still be taken. */

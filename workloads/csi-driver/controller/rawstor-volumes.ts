@@ -25,7 +25,8 @@ import { CLAIM_NAME, CLAIM_NAMESPACE, parsePolicy } from "./parameters.ts";
 import { bytesOf, quantityOf } from "./quantity.ts";
 import { discard, discardUnbound, removeVolume } from "./removal.ts";
 import { RoomRefusals } from "./room-refusals.ts";
-import { readStripes, readVolumeBytes } from "./stripe-maps.ts";
+import { growthObstacleOf } from "./room-moves.ts";
+import { readStripeMaps, readVolumeBytes } from "./stripe-maps.ts";
 import type { KnownVolume, Volumes, WantedVolume } from "./volumes.ts";
 
 const POLL_MS = 500;
@@ -192,10 +193,17 @@ async function grow(kube: KubeClient, volumeId: string, sizeBytes: number): Prom
   const known = knownOf(volume);
   if (known.sizeBytes < sizeBytes) {
     // `spec.size` cannot be lowered again. OUT_OF_RANGE makes the resizer accept a smaller request.
-    const lack =
-      map && missingGrowth(await readStripes(kube, map), sizeBytes, await listTargets(kube));
-    if (lack !== undefined) {
-      const text = `no room to grow: ${lack}; request less storage, or make room`;
+    const maps = map === undefined ? [] : await readStripeMaps(kube, map);
+    const targets = await listTargets(kube);
+    const lack = missingGrowth(
+      maps.map(({ spec }) => spec),
+      sizeBytes,
+      targets,
+    );
+    const { selector } = volume.spec.policy ?? {};
+    const obstacle = lack && growthObstacleOf({ maps, selector, targets }, sizeBytes);
+    if (obstacle !== undefined) {
+      const text = `no room to grow: ${lack}; ${obstacle}; request less storage, or add a disk`;
       throw new GrpcFailure(status.OUT_OF_RANGE, "NO_ROOM", text);
     }
     const body = { spec: { size: quantityOf(sizeBytes) } };

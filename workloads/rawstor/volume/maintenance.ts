@@ -235,6 +235,8 @@ export class Maintenance {
     const out = await membership.change({ kind: "leave-out", holder, target }, onFailed);
     if (out.kind === "refused") throw new RawstorError("RAWSTOR_REFUSED", out.message);
     io.handle({ kind: "members", ...membership.members });
+    // This replica may be the one that had no room to grow.
+    this.#failures.delete("grow");
     // The status still says why an earlier attempt had to wait.
     if (this.#failures.has(target)) await this.#report(undefined);
   }

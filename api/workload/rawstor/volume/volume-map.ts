@@ -2,6 +2,7 @@
 // be; the client that holds the lease records which of them are current. Each change is stored by
 // compare-and-swap and touches at most one copy, so that two writers never undo each other.
 import type {
+  CopyMove,
   CopyState,
   MapCopy,
   MapPolicy,
@@ -62,8 +63,10 @@ export type WantedChange =
     }
   | { readonly kind: "policy"; readonly policy: MapPolicy }
   | { readonly kind: "grow"; readonly toBytes: number }
-  /** Adds a copy, which the client then fills. */
-  | { readonly kind: "add"; readonly copy: CopyPlace }
+  /** Adds a copy, which the client then fills. With `move`, only if all copies are in place. */
+  | { readonly kind: "add"; readonly copy: CopyPlace; readonly move?: CopyMove }
+  /** Records that the copy no longer takes the place of another. */
+  | { readonly kind: "end-move"; readonly target: string }
   /** Removes the copy once there are enough others or, with `isWanted`, keeps it after all. */
   | { readonly kind: "retire"; readonly target: string; readonly isWanted?: boolean }
   /** Records a new address of the target. */
@@ -155,6 +158,14 @@ export function copiesIn(
   state: CopyState,
 ): readonly MapCopy[] {
   return spec.copies.filter((copy) => copy.state === state);
+}
+
+/** Whether the map has exactly the copies of its policy, all current, and none comes or goes. */
+export function isInPlace({ epoch, copies, policy }: RawstorMapSpec): boolean {
+  const held = copies.filter(({ state, retiring }) => state !== "Out" || retiring !== true);
+  const stays = ({ state, retiring, move }: MapCopy): boolean =>
+    state === "Current" && retiring !== true && move === undefined;
+  return epoch > 0 && held.length === policy.copies && held.every(stays);
 }
 
 /**
@@ -252,10 +263,11 @@ function changeWanted(
       return unlessEqual(spec, { policy: change.policy });
     case "grow":
       return requestSize(spec, change.toBytes);
-    case "add": {
-      if (find(spec, change.copy.target) !== undefined) return same;
-      return changed({ ...spec, copies: [...spec.copies, { ...change.copy, state: "Out" }] });
-    }
+    case "add":
+      return add(spec, change.copy, change.move);
+    case "end-move":
+      if (find(spec, change.target) === undefined) return same;
+      return update(spec, change.target, ({ move: _, ...copy }) => copy);
     case "retire":
       return update(spec, change.target, ({ retiring: _, ...copy }) =>
         change.isWanted === true ? copy : { ...copy, retiring: true },
@@ -355,6 +367,16 @@ function place(spec: RawstorMapSpec, wanted: readonly CopyPlace[]): MapOutcome {
     .filter(({ target }) => !wanted.some((one) => one.target === target))
     .map((copy): MapCopy => ({ ...copy, state: "Out", retiring: true }));
   return unlessEqual(spec, { copies: [...wanted.map(fresh), ...left] });
+}
+
+/** A move that was planned from an outdated map is dropped, so a map never has two. */
+function add(spec: RawstorMapSpec, copy: CopyPlace, move: CopyMove | undefined): MapOutcome {
+  if (find(spec, copy.target) !== undefined) return same;
+  if (move !== undefined && !(isInPlace(spec) && find(spec, move.from)?.state === "Current")) {
+    return same;
+  }
+  const added: MapCopy = { ...copy, state: "Out", ...(move === undefined ? {} : { move }) };
+  return changed({ ...spec, copies: [...spec.copies, added] });
 }
 
 function find({ copies }: RawstorMapSpec, target: string): MapCopy | undefined {

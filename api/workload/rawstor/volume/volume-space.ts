@@ -16,3 +16,30 @@ export function copyBytesOf(
 export function reserveBytesOf({ sizeBytes, snapshots = [] }: RawstorMapSpec): number {
   return snapshots.length === 0 ? 0 : sizeBytes;
 }
+
+/** The bytes by which each copy still has to grow. */
+export function growthBytesOf({ sizeBytes, growToBytes = sizeBytes }: RawstorMapSpec): number {
+  return growToBytes - sizeBytes;
+}
+
+/**
+ * The room that a copy needs on the target to which it moves, including its pending growth.
+ * `snapshotBytes` is what a refused snapshot reserves. The target that refused the growth or the
+ * snapshot has less than this even without the copy, so the copy does not move back.
+ */
+export function movedBytesOf(
+  spec: RawstorMapSpec,
+  snapshots: readonly SnapshotSpace[] | undefined,
+  snapshotBytes = 0,
+): number {
+  const hasLayers = spec.snapshots?.some(({ layer }) => layer !== undefined) === true;
+  const reserveBytes = hasLayers ? reserveBytesOf(spec) : 0;
+  return copyBytesOf(spec, snapshots) + growthBytesOf(spec) + reserveBytes + snapshotBytes;
+}
+
+/** How many of a volume's stripes have a copy on the target that takes part in snapshots. */
+export function copyCountOn(stripes: readonly RawstorMapSpec[], name: string): number {
+  return stripes
+    .flatMap(({ copies }) => copies)
+    .filter(({ target, state }) => target === name && state !== "Out").length;
+}
