@@ -246,6 +246,13 @@ it.each<readonly [string, string, TargetState, string | undefined, string]>([
   ["is full", "Out", { isFull: true }, undefined, "a b:Out c:Out"],
   ["cannot allocate it", "Out", { freeGiB: 0 }, undefined, "a b:Out c:Out"],
   ["has refused its rebuild", "Syncing", { freeGiB: 0 }, REFUSAL, "a b:Syncing c:Out"],
+  [
+    "took the last free space while another refused",
+    "Syncing",
+    { freeGiB: 0 },
+    REFUSAL.replace("b:", "a:"),
+    "a b:Syncing",
+  ],
   ["has just returned", "Syncing", { freeGiB: 0 }, "b: cannot connect", "a b:Syncing"],
   ["gave it the last free space", "Syncing", { freeGiB: 0 }, undefined, "a b:Syncing"],
   ["has room", "Out", {}, undefined, "a b:Out"],
@@ -405,4 +412,17 @@ it("status follows the least room among the targets, and an emptier target moves
   await world.run();
   expect(world.status("v")).toMatchObject({ room: "17Mi", diskFree: "4.8Ti" });
   expect(world.copies("v")).toBe("a b");
+});
+
+it("the old copy of a move stays while the target of another copy is down", async () => {
+  for (const name of ["a", "b", "c"]) world.target(name);
+  world.volume("v", ["a", "b"], { locality: "Preferred" });
+  await world.attach("v", "c", 6 * MINUTE_MS);
+  world.target("b", { isDown: true });
+  await world.run();
+  await world.setState("v", "c", "Current");
+  expect(world.copies("v")).toBe("a b c");
+  world.target("b");
+  await world.run();
+  expect(world.copies("v")).toBe("a:retiring b c");
 });

@@ -161,6 +161,12 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
     images: VOLUMES,
     about: [...CLAIMS, "config/optional/snapshots"],
   },
+  {
+    name: "rebalance",
+    minutes: 7,
+    images: VOLUMES,
+    about: [...CLAIMS, "config/optional/snapshots"],
+  },
   { name: "claim-sanity", minutes: 3, images: VOLUMES, about: CLAIMS },
   {
     name: "ost-target",

@@ -41,6 +41,14 @@ const SIMULATIONS: readonly Simulation[] = [
   { subject: "calls", name: "sim-calls", seeds: 1_000, seconds: 70, quickSeeds: 200 },
   { subject: "s3", name: "sim-s3", seeds: 500, seconds: 40, quickSeeds: 10 },
   { subject: "operators", name: "sim-operators", seeds: 2_000, seconds: 60, quickSeeds: 200 },
+  {
+    subject: "copies",
+    name: "sim-operators/copies",
+    folder: "operators/copies",
+    seeds: 60,
+    seconds: 40,
+    quickSeeds: 3,
+  },
   { subject: "sites", name: "sim-operators/sites", seeds: 150, seconds: 15, quickSeeds: 5 },
   { subject: "goals", name: "sim-operators/goals", seeds: 60, seconds: 30, quickSeeds: 3 },
 ];

@@ -43,6 +43,7 @@ export interface Suite {
 /** The path of each suite's module, relative to this file. */
 export const SUITES: Readonly<Record<string, string>> = {
   calls: "../calls/suite.ts",
+  copies: "../operators/copies/suite.ts",
   goals: "../goals/suite.ts",
   odgm: "../odgm/suite.ts",
   "odgm-sites": "../odgm/sites/suite.ts",

@@ -7,6 +7,7 @@ import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
 import { watchEvictions } from "./evictions.ts";
 import { FAULTS } from "./faults.ts";
 import { MARK_FAULTS } from "./mark-faults.ts";
+import { beginMove } from "./moves.ts";
 import { VolumeWorld } from "./world.ts";
 
 const STEPS = 8;
@@ -47,6 +48,11 @@ export async function simulate(
   await time.run(1_000);
   for (let worker = 0; worker < 4; worker += 1) void work();
   for (let step = 0; step < steps; step += 1) {
+    // A quarter of the seeds move a copy, from the first step at which that is possible.
+    if (seed % 4 === 1 && step >= seed % 3 && time.nowMs >= world.calmUntilMs && beginMove(world)) {
+      faults["move"] = (faults["move"] ?? 0) + 1;
+      world.note("a copy moves");
+    }
     const fault = dice.weighted(kinds);
     if (time.nowMs >= world.calmUntilMs && fault.strike(world, dice)) {
       faults[fault.name] = (faults[fault.name] ?? 0) + 1;
@@ -85,6 +91,7 @@ export const suite: Suite = {
     "client-crash": 360,
     "fenced-writer": 180,
     "map-change": 180,
+    move: 120,
     "old-map": 70,
     "lease-ended": 180,
     "planned-stop": 360,

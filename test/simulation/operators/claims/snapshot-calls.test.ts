@@ -120,6 +120,27 @@ describe("CreateSnapshot", () => {
     expect(await take("first")).toMatchObject({ isReady: true });
   });
 
+  it("tries again once there is a new disk, and keeps the request while a copy moves", async () => {
+    const wanted = { name: "first", volumeId: HANDLE };
+    const message = `${NO_ROOM}b: layer l: 4096 bytes must be reserved, 5 are free`;
+    const impatient = mapSnapshots(world.kube, 0);
+    const refuse = async (): Promise<string> => {
+      await expect(impatient.create(wanted)).rejects.toThrow("has not taken");
+      const entry = await pendingId();
+      await world.change(id, { kind: "fail-snapshot", holder, id: entry, message });
+      return entry;
+    };
+    world.target("b", { diskFreeBytes: 5 });
+    const first = await refuse();
+    await expect(impatient.create(wanted)).rejects.toMatchObject(FINAL);
+    await world.change(id, { kind: "drop-snapshot", holder, id: first });
+    world.target("c");
+    await refuse();
+    await expect(impatient.create(wanted)).rejects.toThrow("a copy moves to a target with room");
+    expect(entries()).toMatchObject([{ state: "Pending" }]);
+    expect(world.volume("data")?.status?.move?.summary).toBe("Snapshot: b to c");
+  });
+
   it("withdraws a request that no client serves once its VolumeSnapshot is deleted", async () => {
     const metadata: { deletionTimestamp?: string } = {};
     const kube: KubeClient = (request) =>
