@@ -4,11 +4,7 @@ import { conditions } from "#api/meta/index.ts";
 import type { MapCopy, OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
-import {
-  copyBytesOf,
-  growthBytesOf,
-  movedBytesOf,
-} from "#api/workload/rawstor/volume/volume-space.ts";
+import { copyBytesOf, growthBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
 import type { Live, Reader, Tally } from "#controllers/runtime/index.ts";
 
 import { MAP, TARGET } from "./indexes.ts";
@@ -41,7 +37,7 @@ function unallocatedBytes({ spec, status }: RawstorMap, { state, disk }: MapCopy
   return state === "Syncing" ? bytes - spec.sizeBytes : 0;
 }
 
-/** The room of every copy that stays. A move counts as complete from its first moment. */
+/** The size of every copy that stays. A move counts as complete from its first moment. */
 const LOAD_BYTES: Tally<RawstorMap> = {
   kind: MAP,
   name: "load-bytes",
@@ -49,7 +45,7 @@ const LOAD_BYTES: Tally<RawstorMap> = {
     const active = isReleasing(map) ? [] : activeCopies(map);
     return active
       .filter(({ target }) => !active.some(({ move }) => move?.from === target))
-      .map(({ target }) => [target, movedBytesOf(map.spec, map.status?.snapshots)]);
+      .map(({ target }) => [target, map.spec.sizeBytes]);
   },
 };
 

@@ -26,7 +26,7 @@ export interface Place {
   readonly totalBytes: number;
   /** The sum of sizes that the target admits: more than `totalBytes` if it is overcommitted. */
   readonly limitBytes?: number;
-  /** The room that the maps claim on the target once their moves have ended. */
+  /** The sum of the sizes of the target's copies once all moves have ended. */
   readonly loadBytes?: number;
   /** The size of the moves from and to the target and of its rebuilds; see `places.ts`. */
   readonly busyBytes?: number;

@@ -203,7 +203,7 @@ async function grow(kube: KubeClient, volumeId: string, sizeBytes: number): Prom
     const { selector } = volume.spec.policy ?? {};
     const obstacle = lack && growthObstacleOf({ maps, selector, targets }, sizeBytes);
     if (obstacle !== undefined) {
-      const text = `no room to grow: ${lack}; ${obstacle}; request less storage, or add a disk`;
+      const text = `no room to grow: ${lack}; ${obstacle}; request less storage, or make room`;
       throw new GrpcFailure(status.OUT_OF_RANGE, "NO_ROOM", text);
     }
     const body = { spec: { size: quantityOf(sizeBytes) } };

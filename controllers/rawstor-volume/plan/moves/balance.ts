@@ -1,10 +1,13 @@
 // Wishes to move copies from fuller targets to emptier ones. Pure.
 //
-// A target's fill is the room that the maps claim on it, over its size times its weight. A move
-// counts from its first moment, and volumes decide one at a time, so each decision sees all earlier
-// ones. A copy moves only if its destination ends up emptier than its source was. Each move thus
-// lowers the list of all fills, sorted from the fullest, in lexicographic order. No placement can
-// recur, and so rebalancing ends. The targets' reports, which may be old, can only forbid a move.
+// A target's fill is the size of the copies that the maps give it, over its size times its weight.
+// A move counts from its first moment, and volumes decide one at a time, so each decision sees all
+// earlier ones. A copy moves only if its destination ends up emptier than its source was. Each move
+// thus lowers the list of all fills, sorted from the fullest, in lexicographic order. No placement
+// can recur, and so rebalancing ends.
+//
+// The targets' reports may be old, and include snapshots, which come and go with every backup. They
+// can therefore only forbid a move.
 import { isImmutable, isSealed } from "#api/workload/rawstor/volume/immutable-volume.ts";
 import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import { movedBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
@@ -35,14 +38,16 @@ export function planBalance(maps: readonly Copies[], places: readonly Place[]): 
     // An open segment is soon sealed, and may have lost the writer that would rebuild it.
     .filter(({ spec }) => !isImmutable(spec) || isSealed(spec))
     .flatMap((map) => sourcesOf(map, weighted).map((from) => ({ map, from })))
-    .map((one) => ({ ...one, bytes: movedBytesOf(one.map.spec, one.map.snapshots) }))
-    .filter(({ from, bytes }) => open.some((to) => evens(from, to, bytes)))
+    .filter(({ map, from }) => open.some((to) => evens(from, to, map.spec.sizeBytes)))
     .sort((a, b) => fillOf(b.from) - fillOf(a.from));
   const wishes = uneven
     .filter(({ from }) => !isBusy(from))
-    .map(({ map, from, bytes }): Wish => {
+    .map(({ map, from }): Wish => {
+      const bytes = movedBytesOf(map.spec, map.snapshots);
       const allows = (to: Place): boolean =>
-        evens(from, to, bytes) && !isBusy(to) && reportedFillOf(to, bytes) < reportedFillOf(from);
+        evens(from, to, map.spec.sizeBytes) &&
+        !isBusy(to) &&
+        reportedFillOf(to, bytes) < reportedFillOf(from);
       return { reason: "Rebalancing", map, from: from.target, allows };
     });
   return { wishes, waits: uneven.length > 0 && places.some(({ busyBytes = 0 }) => busyBytes > 0) };

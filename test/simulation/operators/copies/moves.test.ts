@@ -167,6 +167,22 @@ describe("rebalancing", () => {
     60_000,
   );
 
+  it("moves nothing because of a snapshot, and nothing to a disk that snapshots fill", async () => {
+    world = new CopiesWorld({ rebalance: true });
+    const single = { redundancy: { copies: 1 } };
+    const first = world.addDisk("a-first", 10);
+    world.addVolume("v", 4, single);
+    await world.run(60);
+    first.configure({ weight: 0 });
+    world.addDisk("b-second", 10);
+    for (let at = 0; at < 7; at += 1) world.addVolume(`small${at}`, 1, single);
+    world.requestSnapshot("v", "s");
+    await world.run(60);
+    first.configure({});
+    await world.run(1_200);
+    expect([fills(), world.moves]).toEqual([[0.8, 0.7], []]);
+  });
+
   it("fills a disk in proportion to its weight, and leaves a cordoned one alone", async () => {
     await fill({});
     world.addDisk("a-light", 10).configure({ weight: 25 });

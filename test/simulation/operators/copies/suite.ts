@@ -128,6 +128,8 @@ function unfinished({ maps }: CopiesWorld): readonly string[] {
 function uneven(world: CopiesWorld): readonly string[] {
   const disks = [...world.disks.values()];
   const fillOf = (disk: Disk, moreBytes = 0) => (disk.usedBytes + moreBytes) / disk.capacityBytes;
+  const sizesOf = ({ objects, capacityBytes }: Disk, moreBytes = 0) =>
+    [...objects.values()].reduce((sum, one) => sum + one.sizeBytes, moreBytes) / capacityBytes;
   return world.maps.flatMap(({ metadata, spec }) => {
     const name = spec.volume?.name ?? "";
     if (world.volume(name)?.metadata.annotations !== undefined || spec.epoch === 0) return [];
@@ -138,7 +140,8 @@ function uneven(world: CopiesWorld): readonly string[] {
       const taken = targets.filter((one) => one !== from.name).map(hostOf);
       return disks
         .filter((to) => !taken.includes(hostOf(to.name)))
-        .filter((to) => fillOf(from) - fillOf(to, bytesOf(object)) > 0.15)
+        .filter((to) => fillOf(from) - fillOf(to, bytesOf(object)) > 0)
+        .filter((to) => sizesOf(from) - sizesOf(to, object.sizeBytes) > 0.15)
         .map((to) => `even: ${name} stays on ${from.name}, although ${to.name} is emptier`);
     });
   });
