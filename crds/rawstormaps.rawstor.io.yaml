@@ -90,6 +90,28 @@ spec:
                           operator."
                         type: string
                         maxLength: 64
+                      move:
+                        description: "Set while it takes the place of another copy. Default: it does not."
+                        type: object
+                        properties:
+                          from:
+                            description: The OstTarget whose copy is removed once the new one is current.
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            minLength: 1
+                            maxLength: 253
+                          reason:
+                            description: Why the copy moves.
+                            type: string
+                            enum:
+                              - Growth
+                              - Snapshot
+                              - Request
+                              - Locality
+                              - Rebalancing
+                        required:
+                          - from
+                          - reason
                       retiring:
                         description: "True: it is removed once there are enough others. Default false."
                         type: boolean

@@ -564,6 +564,22 @@ spec:
                     - message
                     - node
                     - since
+                move:
+                  description: The copy that moves to another target, or that should and cannot.
+                  type: object
+                  properties:
+                    message:
+                      description: What moves and why, or why it cannot.
+                      type: string
+                      maxLength: 4096
+                    summary:
+                      description: 'The reason and the targets, such as "Growth: a to b", "Growth: blocked" or "Request:
+                        done".'
+                      type: string
+                      maxLength: 600
+                  required:
+                    - message
+                    - summary
                 node:
                   description: Node that it is attached to.
                   type: string
@@ -628,6 +644,10 @@ spec:
                     - degraded
                     - lost
                     - whole
+                room:
+                  description: Least room for growth and snapshots among the targets of its copies, such as 17Mi.
+                  type: string
+                  maxLength: 16
                 sealed:
                   description: "With mode Immutable: whether it takes no more writes."
                   type: boolean
@@ -767,8 +787,15 @@ spec:
         - name: Node
           type: string
           jsonPath: .status.node
+        - name: Room
+          type: string
+          jsonPath: .status.room
+        - name: Move
+          type: string
+          jsonPath: .status.move.summary
         - name: Disk-Free
           type: string
+          priority: 1
           jsonPath: .status.diskFree
         - name: Snapshots
           type: integer
