@@ -49,6 +49,8 @@ export class SimTarget {
   installsSlowly = false;
   isDown = false;
   isFull = false;
+  /** The disk's capacity is promised, so no object can grow. */
+  refusesGrowth = false;
   /** The disk has no room even for the record of a new epoch. */
   refusesEpochs = false;
   failsSync = false;
@@ -334,8 +336,11 @@ class SimConnection implements VolumeTarget {
   }
 
   async resize(_id: ObjectId, sizeBytes: number): Promise<void> {
-    await this.ask(({ disk }) => {
+    await this.ask(({ disk, refusesGrowth }) => {
       if (disk.sizeBytes === undefined) throw failure("RAWSTOR_NOT_FOUND");
+      if (refusesGrowth) {
+        throw new RawstorError("RAWSTOR_NO_SPACE", `${sizeBytes} bytes wanted, 0 are free`);
+      }
       disk.sizeBytes = Math.max(disk.sizeBytes, sizeBytes);
     });
   }

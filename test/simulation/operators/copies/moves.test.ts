@@ -167,6 +167,17 @@ describe("rebalancing", () => {
     60_000,
   );
 
+  it("does not overshoot when all volumes decide before any copy has arrived", async () => {
+    world = new CopiesWorld({ rebalance: true });
+    world.addDisk("a-old", 1);
+    for (let at = 0; at < 8; at += 1)
+      world.addVolume(`v${at}`, 0.125, { redundancy: { copies: 1 } });
+    await world.run(60);
+    world.addDisk("a-new", 1);
+    await world.run(1_200);
+    expect([fills(), world.moves.length]).toEqual([[0.5, 0.5], 4]);
+  });
+
   it("moves nothing because of a snapshot, and nothing to a disk that snapshots fill", async () => {
     world = new CopiesWorld({ rebalance: true });
     const single = { redundancy: { copies: 1 } };
