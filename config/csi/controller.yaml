@@ -45,6 +45,9 @@ spec:
           image: oaas-operator.local/csi-driver:dev
           imagePullPolicy: IfNotPresent
           args: [--mode=controller, --socket=/csi/csi.sock, "--health-listen=:9090"]
+          ports:
+            - name: health
+              containerPort: 9090
           livenessProbe:
             httpGet: { path: /healthz, port: 9090 }
             initialDelaySeconds: 10

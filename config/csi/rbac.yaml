@@ -27,10 +27,14 @@ rules:
     resources: [rawstormaps]
     verbs: [get, list, update, delete]
   # The provisioner puts a finalizer on a VolumeSnapshot while it is being restored. The driver
-  # removes it if the restore is given up.
+  # removes it if the restore is given up. It also creates and prunes scheduled snapshots.
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshots]
-    verbs: [get, list, watch, update]
+    verbs: [get, list, watch, create, update, delete]
+  # Schedules follow the API server's clock, which the answer to a review shows.
+  - apiGroups: [authentication.k8s.io]
+    resources: [selfsubjectreviews]
+    verbs: [create]
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshotclasses]
     verbs: [get, list, watch]

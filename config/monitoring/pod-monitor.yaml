@@ -10,7 +10,7 @@ spec:
     matchExpressions:
       - key: app.kubernetes.io/name
         operator: In
-        values: [gateway, oaas-operator, odgm, ost, rawstor-mds, rawstor-operator, rawstor-s3-gateway, relay]
+        values: [csi-controller, gateway, oaas-operator, odgm, ost, rawstor-mds, rawstor-operator, rawstor-s3-gateway, relay]
   podMetricsEndpoints:
     # Figures about a tenant's class or object have its namespace, not that of the pod that tells.
     - honorLabels: true

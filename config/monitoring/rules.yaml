@@ -229,6 +229,27 @@ spec:
             summary: "the last good backup of OdgmBackup {{ $labels.namespace }}/{{ $labels.name }} is too old"
             description: "A backup was due {{ $value | humanizeDuration }} ago, and none has succeeded since."
             runbook_url: docs/runbooks/backup-overdue.md
+        - alert: RawstorSnapshotOverdue
+          expr: |
+            time() - max by (namespace, persistentvolumeclaim) (rawstor_snapshot_due_timestamp_seconds) > 3600
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "claim {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} lacks a scheduled snapshot"
+            description: "Its snapshot is more than an hour late, or its schedule cannot be followed."
+            runbook_url: docs/runbooks/snapshot-overdue.md
+        # The range keeps the alert up for a day after the last controller has gone.
+        - alert: RawstorSnapshotSchedulesUnchecked
+          expr: |
+            time() - max(max_over_time(rawstor_snapshot_schedules_checked_timestamp_seconds[1d])) > 3600
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "no CSI controller checks the snapshot schedules"
+            description: "No scheduled snapshots are taken, and overdue ones are not reported."
+            runbook_url: docs/runbooks/snapshot-overdue.md
 
     - name: oaas-system
       rules:

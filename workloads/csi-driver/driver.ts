@@ -3,6 +3,8 @@
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
+import type { Registry } from "prom-client";
+
 import type { Logger } from "#api/base/index.ts";
 import { Controller, Identity, Node } from "#api/gen/csi_pb.ts";
 import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
@@ -17,6 +19,7 @@ import { publishedVolumes } from "./controller/published.ts";
 import { rawstorVolumes } from "./controller/rawstor-volumes.ts";
 import { controllerService } from "./controller/service.ts";
 import { watchShortages } from "./controller/shortage.ts";
+import { SnapshotScheduler } from "./controller/snapshot-scheduler.ts";
 import { abortGuarded, useWatchdog } from "./device/exit-guard.ts";
 import { WatchdogClient, watchdogSocket } from "./device/watchdog.ts";
 import { identityService } from "./identity.ts";
@@ -47,6 +50,7 @@ export interface DriverOptions {
   /** A volume that no pod has used for this long is unstaged. */
   readonly unusedSeconds: number;
   readonly log: Logger;
+  readonly metrics: Registry;
   /** The environment of the process, which names the API server. */
   readonly env: Readonly<Record<string, string | undefined>>;
 }
@@ -106,7 +110,11 @@ async function serve(
     folder === undefined ? undefined : await startRegistration({ folder, endpoint, log });
   const isController = mode !== "node" && kube !== undefined;
   const stops = isController
-    ? [watchShortages(kube, log), new LeftoverSweeper(kube).start(log)]
+    ? [
+        watchShortages(kube, log),
+        new LeftoverSweeper(kube).start(log),
+        new SnapshotScheduler(kube, options.metrics).start(log),
+      ]
     : [];
   const unusedMs = options.unusedSeconds * 1000;
   const stopUnstaging = volumes && watchUnused({ volumes, serial, log, unusedMs });

@@ -56,9 +56,10 @@ async function run(config: CsiOptions): Promise<void> {
   const service = config.mode === "keeper" ? "csi-keeper" : "csi-driver";
   const log = createLogger({ service, level: "info", format: inPod ? "json" : "plain" });
   let notReady = (): string | undefined => "starting";
+  const metrics = new Registry();
   try {
-    await serveHealth(config, log, () => notReady());
-    const starting = start(config, log);
+    await serveHealth(config, log, metrics, () => notReady());
+    const starting = start(config, log, metrics);
     const steps = starting.then((running) => [{ name: service, run: () => running.close() }]);
     exitOnSignal({ steps, boundMs: END_MS, log });
     ({ notReady } = await starting);
@@ -73,14 +74,14 @@ async function run(config: CsiOptions): Promise<void> {
   }
 }
 
-async function start(config: CsiOptions, log: Logger): Promise<RunningDriver> {
+async function start(config: CsiOptions, log: Logger, metrics: Registry): Promise<RunningDriver> {
   const { mode, keeperSocket } = config;
   if (mode !== "controller") await checkKernel();
   if (mode !== "keeper") {
     // The driver is imported late, because neither the keeper nor the first execution of a node's
     // driver needs it.
     const { startDriver } = await import("./driver.ts");
-    return await startDriver({ ...config, mode, log, env: process.env });
+    return await startDriver({ ...config, mode, log, metrics, env: process.env });
   }
   if (!isLinuxAtLeast(6, 9)) {
     const effect = "a crash of the driver fails the volumes of this node; an upgrade does not";
@@ -95,8 +96,9 @@ async function start(config: CsiOptions, log: Logger): Promise<RunningDriver> {
 async function serveHealth(
   { healthListen: listen }: CsiOptions,
   log: Logger,
+  registry: Registry,
   ready: () => string | undefined,
 ): Promise<void> {
   if (listen === undefined) return;
-  await startHealthServer({ listen, registry: new Registry(), log, live: () => undefined, ready });
+  await startHealthServer({ listen, registry, log, live: () => undefined, ready });
 }

@@ -45,6 +45,19 @@ export const csiParameters = {
   location: "location",
 } as const;
 
+/** The annotations of a claim that schedule its snapshots. */
+export const scheduleAnnotations = {
+  /** Five fields of cron, or a macro such as `@daily`. */
+  schedule: "rawstor.io/snapshot-schedule",
+  /** How many Ready snapshots are kept. */
+  keep: "rawstor.io/snapshot-keep",
+  /** The time zone of the schedule. UTC by default. */
+  timeZone: "rawstor.io/snapshot-time-zone",
+} as const;
+
+/** On a VolumeSnapshot that its schedule may delete: the uid of the claim. */
+export const SCHEDULED_FOR_LABEL = "rawstor.io/scheduled-for";
+
 /**
  * The topology that every node reports, since all nodes reach every volume. csi-provisioner needs
  * one to report free capacity to the scheduler; without a key it keeps deleting its own objects.

@@ -1,11 +1,13 @@
 // Tests that the real programs export every metric that a rule, an alert or a dashboard of
 // config/monitoring uses. The programs are a gateway, members of a Raft and of an Mst class, a
-// storage target, an S3 gateway in this process, and both operators on an API server.
+// storage target, an S3 gateway and the scheduler of snapshots in this process, and both operators
+// on an API server.
 import { join } from "node:path";
 
 import { ListBucketsCommand } from "@aws-sdk/client-s3";
 import { create } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
+import { Registry } from "prom-client";
 import { stringify } from "yaml";
 
 import { CrashSchema } from "#api/gen/oaas-stream_pb.ts";
@@ -18,6 +20,8 @@ import { startGatewayProgram } from "#test/conformance/gateway/support/process.t
 import { explicitClass, writeRoutes } from "#test/conformance/gateway/support/routes.ts";
 import { startTestGateway, type TestGateway } from "#test/conformance/s3/gateway-bed.ts";
 import { freePort } from "#test/support/free-ports.ts";
+import { SnapshotScheduler } from "#workloads/csi-driver/controller/snapshot-scheduler.ts";
+import { SnapshotApi } from "#workloads/csi-driver/testing/snapshot-api.ts";
 import type { GrpcServer } from "#workloads/platform/index.ts";
 import { addService, GrpcFailure, startGrpcServer, status } from "#workloads/platform/index.ts";
 import { recordBackups } from "#workloads/s3/sweeper/index.ts";
@@ -34,6 +38,7 @@ import { waitingAuthority } from "./waiting-authority.ts";
 jest.setTimeout(180_000);
 
 const folders = new Scratch();
+const ofSchedules = new Registry();
 let world: World;
 let gateway: GatewayProgram;
 let crashing: GrpcServer;
@@ -89,6 +94,9 @@ beforeAll(async () => {
   s3 = await startTestGateway(index);
   await recordBackups(index, { required: true, lastGoodStartMs: Date.now() });
   await s3.s3.send(new ListBucketsCommand());
+  const claims = new SnapshotApi();
+  claims.addClaim("data", { "rawstor.io/snapshot-schedule": "@daily" });
+  await new SnapshotScheduler(claims.kube, ofSchedules).pass();
   // Start these one after the other, because the CPU is the bottleneck here.
   world = await World.open("production");
   await world.apply(...(await waitingAuthority()));
@@ -143,7 +151,7 @@ async function exported(): Promise<ReadonlySet<string>> {
   const texts = await Promise.all(
     [...pages.values()].map(async (url) => (await fetch(url)).text()),
   );
-  texts.push(await s3.metrics.registry.metrics());
+  texts.push(await s3.metrics.registry.metrics(), await ofSchedules.metrics());
   const lines = texts.flatMap((text) => text.split("\n").filter((line) => /^[a-z]/.test(line)));
   return new Set(lines.map((line) => line.replace(/[{ ].*/, "")));
 }

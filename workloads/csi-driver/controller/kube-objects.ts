@@ -16,6 +16,8 @@ export interface ObjectMetadata {
   readonly name: string;
   readonly namespace: string;
   readonly uid: string;
+  readonly annotations?: Readonly<Record<string, string>>;
+  readonly creationTimestamp?: string;
   readonly deletionTimestamp?: string;
   readonly finalizers?: readonly string[];
 }

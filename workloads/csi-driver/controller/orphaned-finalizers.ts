@@ -42,7 +42,7 @@ export async function removeOrphanedFinalizers(
     held.length === 0 ? [] : (await listClaims(kube)).flatMap(restoredSnapshotOf),
   );
   const ofClaims = claims
-    .filter(({ metadata }) => isHeldBy(metadata, OF_SNAPSHOT))
+    .filter(isHeldBySnapshot)
     .filter(({ metadata }) => !sources.has(keyOf(metadata, metadata.name)))
     .map((claim) => () => releaseClaim(kube, claim));
   const ofSnapshots = held
@@ -76,11 +76,17 @@ function keyOf({ namespace }: Pick<ObjectMetadata, "namespace">, name = ""): str
   return `${namespace}/${name}`;
 }
 
+/** Whether the claim has been deleted, and waits for its unready snapshots. */
+export function isHeldBySnapshot({ metadata }: Claim): boolean {
+  return isHeldBy(metadata, OF_SNAPSHOT);
+}
+
 function isHeldBy({ deletionTimestamp, finalizers }: ObjectMetadata, finalizer: string): boolean {
   return deletionTimestamp !== undefined && finalizers?.includes(finalizer) === true;
 }
 
-function restoredSnapshotOf({ metadata, spec }: Claim): readonly string[] {
+/** The `NAMESPACE/NAME` of the VolumeSnapshot that an unbound claim waits for, if any. */
+export function restoredSnapshotOf({ metadata, spec }: Claim): readonly string[] {
   const source = spec.dataSourceRef ?? spec.dataSource;
   if (source?.kind !== "VolumeSnapshot" || spec.volumeName !== undefined) return [];
   return [keyOf({ namespace: source.namespace ?? metadata.namespace }, source.name)];

@@ -237,6 +237,50 @@ tests:
           - labels: '{alertname="OaasBackupOverdue",name="stuck"}'
             value: 1
 
+  - name: one claim's snapshots fail, one has a bad annotation, and one is seen late by a replica
+    interval: 1m
+    input_series:
+      - series: rawstor_snapshot_due_timestamp_seconds{namespace="shop",persistentvolumeclaim="stuck",pod="a"}
+        values: 3000x150
+      - series: rawstor_snapshot_due_timestamp_seconds{namespace="shop",persistentvolumeclaim="bad",pod="a"}
+        values: 0x150
+      - series: rawstor_snapshot_due_timestamp_seconds{namespace="shop",persistentvolumeclaim="fine",pod="a"}
+        values: 600x20 4200x59 7800x69
+      - series: rawstor_snapshot_due_timestamp_seconds{namespace="shop",persistentvolumeclaim="fine",pod="b"}
+        values: 600x150
+      - series: rawstor_snapshot_schedules_checked_timestamp_seconds{pod="a"}
+        values: 0+60x150
+      - series: rawstor_snapshot_schedules_checked_timestamp_seconds{pod="b"}
+        values: 0x150
+    promql_expr_test:
+      - expr: count by (alertname, persistentvolumeclaim) (ALERTS{alertstate="firing"})
+        eval_time: 80m
+        exp_samples:
+          - labels: '{alertname="RawstorSnapshotOverdue",persistentvolumeclaim="bad"}'
+            value: 1
+      - expr: count by (alertname, persistentvolumeclaim) (ALERTS{alertstate="firing"})
+        eval_time: 140m
+        exp_samples:
+          - labels: '{alertname="RawstorSnapshotOverdue",persistentvolumeclaim="bad"}'
+            value: 1
+          - labels: '{alertname="RawstorSnapshotOverdue",persistentvolumeclaim="stuck"}'
+            value: 1
+
+  - name: the last CSI controller goes away
+    interval: 1m
+    input_series:
+      - series: rawstor_snapshot_schedules_checked_timestamp_seconds{pod="a"}
+        values: 0+60x20 stale
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 80m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 100m
+        exp_samples:
+          - labels: '{alertname="RawstorSnapshotSchedulesUnchecked"}'
+            value: 1
+
   - name: one site is cut off, two are behind, and one is silent for a moment
     interval: 1m
     input_series:
