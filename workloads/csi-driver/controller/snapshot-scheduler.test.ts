@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, it } from "@jest/globals";
+import { beforeEach, describe, expect, it, jest } from "@jest/globals";
 import { Registry } from "prom-client";
 
 import { scheduleAnnotations as KEYS } from "#api/workload/rawstor/csi.ts";
@@ -220,6 +220,16 @@ it("reports no due times and no check while it cannot list", async () => {
   await expect(runHours(1)).rejects.toThrow("away");
   expect(await dueTimes()).toEqual([]);
   expect(await registry.metrics()).toContain(checked);
+});
+
+it("drops the remaining steps of a slow pass", async () => {
+  for (const name of ["a", "b"]) api.addClaim(name, HOURLY);
+  const now = jest.spyOn(performance, "now").mockReturnValue(0);
+  api.before = ({ path }) =>
+    void (path.endsWith("/volumesnapshots") && now.mockReturnValue(HOUR_MS));
+  api.nowMs += HOUR_MS;
+  await scheduler.pass().finally(() => now.mockRestore());
+  expect(times()).toEqual(["1100"]);
 });
 
 it("needs few requests per pass for ten thousand claims", async () => {

@@ -25,6 +25,8 @@ import { observeSeries, renderCreation, renderDeletion, seriesOf } from "./sched
 const PASS_MS = 20_000;
 /** The most steps of one pass. Each is one request, and an Event if that is refused. */
 export const STEPS_MAX = 200;
+/** No step starts later than this after the lists, because a user may have raised `keep` since. */
+const STALE_MS = 60_000;
 /** A warning is repeated after this time, because the API server drops Events after an hour. */
 const WARNED = { max: 20_000, ttl: 15 * 60_000 };
 
@@ -84,6 +86,7 @@ export class SnapshotScheduler {
       this.#due.reset(),
     );
     this.#checked.set(nowMs / 1000);
+    const staleAtMs = performance.now() + STALE_MS;
     const steps: Step[] = [];
     for (const { claim, plan } of planned) {
       steps.push(
@@ -104,7 +107,16 @@ export class SnapshotScheduler {
       .map((step) => ({ step, rank: Math.random() }))
       .sort((a, b) => a.rank - b.rank)
       .slice(0, STEPS_MAX);
-    await attemptAll(chosen.map(({ step }) => step));
+    const whileFresh = async (step: Step): Promise<void> => {
+      if (performance.now() < staleAtMs) await step();
+    };
+    await attemptAll(
+      chosen.map(
+        ({ step }) =>
+          () =>
+            whileFresh(step),
+      ),
+    );
   }
 
   async #send(request: KubeRequest, claim: Claim | undefined, nowMs: number): Promise<void> {
