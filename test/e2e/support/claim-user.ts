@@ -9,6 +9,8 @@ export interface ClaimUser {
   readonly image: string;
   readonly script: string;
   readonly size: string;
+  /** The annotations of the claim. */
+  readonly annotations?: Readonly<Record<string, string>>;
 }
 
 /** `dataSource` of a claim. */
@@ -36,7 +38,7 @@ export function claimOf(
 }
 
 /** Returns the StatefulSet of one pod with its claim. */
-export function claimUser({ name, image, script, size }: ClaimUser): unknown {
+export function claimUser({ name, image, script, size, annotations }: ClaimUser): unknown {
   const labels = { app: name };
   const user = { runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532 };
   const container = {
@@ -46,7 +48,7 @@ export function claimUser({ name, image, script, size }: ClaimUser): unknown {
     volumeMounts: [{ name: "data", mountPath: "/data" }],
   };
   const claim = {
-    metadata: { name: "data" },
+    metadata: { name: "data", annotations },
     spec: {
       accessModes: ["ReadWriteOnce"],
       storageClassName: "rawstor",
