@@ -33,6 +33,11 @@ export const KUBE_ROUTER_VERSION = "v2.1.0";
 /** The Go module of Knative Serving 1.21.2, which needs Kubernetes 1.33 or newer. */
 export const KNATIVE_SERVING_VERSION = "v0.48.2";
 
+/** Velero, which backs up claims. */
+export const VELERO_VERSION = "v1.18.3";
+/** Velero's plugin for S3. */
+export const VELERO_PLUGIN_VERSION = "v1.14.3";
+
 /** The version of Helm that is fetched if PATH has none. */
 export const HELM_VERSION = "v4.2.0";
 

@@ -1,4 +1,4 @@
-// Compiles a program of sources.ts, published.ts or knative.ts with the Go toolchain.
+// Compiles a program of sources.ts, published.ts, knative.ts or velero.ts with the Go toolchain.
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { PROGRESS_INTERVAL_MS } from "../progress.ts";
@@ -78,12 +78,33 @@ export async function compileCommands(
   }: Omit<PublishedProgram, "name"> & { readonly names: readonly string[] },
   folder: string,
 ): Promise<void> {
+  const build = {
+    title: `${module} ${version}`,
+    goModLines: [`require ${module} ${version}`],
+    packages: names.map((name) => `${module}/cmd/${name}`),
+    ldflags: "-s -w",
+  };
+  await compilePackages(runner, say, build, folder);
+}
+
+/** Compiles main packages into an existing folder, from the modules that `goModLines` require. */
+export async function compilePackages(
+  runner: CommandRunner,
+  say: Say,
+  build: {
+    readonly title: string;
+    readonly goModLines: readonly string[];
+    readonly packages: readonly string[];
+    readonly ldflags: string;
+  },
+  folder: string,
+): Promise<void> {
   await requireGo(runner);
-  say(`compiling ${module} ${version} (once)`);
-  const goMod = `module oaas.local/commands\ngo ${GO_VERSION_MIN}\nrequire ${module} ${version}\n`;
-  writeFileSync(join(folder, "go.mod"), goMod);
-  const args = ["-ldflags", "-s -w", "-o", "./", ...names.map((name) => `${module}/cmd/${name}`)];
-  await goBuild(runner, compileProgress(say, module), args, folder);
+  say(`compiling ${build.title} (once)`);
+  const lines = ["module oaas.local/commands", `go ${GO_VERSION_MIN}`, ...build.goModLines, ""];
+  writeFileSync(join(folder, "go.mod"), lines.join("\n"));
+  const args = ["-ldflags", build.ldflags, "-o", "./", ...build.packages];
+  await goBuild(runner, compileProgress(say, build.title), args, folder);
 }
 
 async function goBuild(

@@ -358,6 +358,12 @@ const OTHERS: readonly E2eSuite[] = [
     about: [...OPERATOR, ...GRID, "config/optional/relay", "docs/guides/sites.md"],
     cluster: "own",
   },
+  {
+    name: "velero",
+    minutes: 6,
+    images: VOLUMES,
+    about: ["hack/cluster/build/velero.ts", "docs/guides/snapshots.md"],
+  },
   { name: "stock-kernel", minutes: 5.5, images: [], about: [DRIVER], cluster: "none" },
 ];
 

@@ -49,13 +49,13 @@ describe("an edit", () => {
     {
       file: "workloads/csi-driver/node/growth.ts",
       line: CODE,
-      want: [...CLAIMS, "locked-down", "release", "stock-kernel"],
+      want: [...CLAIMS, "locked-down", "release", "velero", "stock-kernel"],
     },
     {
       file: METHOD_RUN,
       line: CODE,
       want: E2E_SUITES.map(({ name }) => name).filter(
-        (name) => ![...CLAIMS, "stock-kernel"].includes(name),
+        (name) => ![...CLAIMS, "velero", "stock-kernel"].includes(name),
       ),
     },
     // These suites write a release, whose chart has the dashboards.

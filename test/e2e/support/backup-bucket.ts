@@ -12,20 +12,24 @@ import { freePort } from "#test/support/free-ports.ts";
 
 const BUCKET = "backups";
 const LOOPBACK = "127.0.0.1";
-const KEYS = { AWS_ACCESS_KEY_ID: "bank", AWS_SECRET_ACCESS_KEY: "only-for-this-test" };
+/** The credentials that the server accepts. */
+export const BUCKET_KEYS = {
+  AWS_ACCESS_KEY_ID: "bank",
+  AWS_SECRET_ACCESS_KEY: "only-for-this-test",
+};
 
 /** The manifest of the Secret that a namespace needs for the bucket. */
 export const BUCKET_SECRET = JSON.stringify({
   apiVersion: "v1",
   kind: "Secret",
   metadata: { name: "s3" },
-  stringData: KEYS,
+  stringData: BUCKET_KEYS,
 });
 
 /** A running bucket. */
 export interface BackupBucket {
   /** The field `s3` of a target or source. */
-  readonly s3: object;
+  readonly s3: { readonly bucket: string; readonly endpoint: string; readonly secretRef: object };
   /** Runs `act` when the next Job connects, and lets that Job wait for its end. */
   duringNextJob(act: () => Promise<void>): Promise<void>;
   /** The uncompressed text of all files in a folder whose names end like this. */
@@ -39,7 +43,7 @@ export async function serveBucket(host: string): Promise<BackupBucket> {
   await mkdir(join(root, BUCKET));
   const rclone = await ensureCondaProgram("rclone", "rclone=1.73.3");
   const port = await freePort();
-  const key = `--auth-key=${Object.values(KEYS).join(",")}`;
+  const key = `--auth-key=${Object.values(BUCKET_KEYS).join(",")}`;
   const argv = [rclone, "serve", "s3", root, `--addr=${LOOPBACK}:${port}`, key] as const;
   const stop = await startDaemon({ host: LOOPBACK, port, logPath: join(root, "s3.log"), argv });
   let gate: Promise<unknown> = Promise.resolve();
