@@ -68,12 +68,15 @@ export class CloneFiller implements Clones {
     this.#maps = parts.maps;
   }
 
-  dueInMs({ metadata, spec: { source, reverts, lease } }: RawstorMap, nowMs: number): number {
+  dueInMs({ metadata, spec, status }: RawstorMap, nowMs: number): number {
+    const { source, reverts, lease } = spec;
     const { name: id = "" } = metadata;
     const origin = this.#maps.get(source?.volumeId ?? "")?.spec ?? {};
     if (snapshotOf(origin, source?.snapshotId ?? "")?.state === "Pending") return POLL_MS;
     if (lease === undefined) return 0;
-    const state = `${lease.holder} ${String(source?.filledBytes ?? reverts?.last?.doneBytes)}`;
+    // A revert may be waiting for a rebuild.
+    const progress = [source?.filledBytes ?? reverts?.last?.doneBytes, status?.work?.doneBytes];
+    const state = `${lease.holder} ${progress.join()}`;
     const known = this.#peers.get(id);
     const seen = known?.state === state ? known : { state, sinceMs: nowMs };
     this.#peers.set(id, seen);

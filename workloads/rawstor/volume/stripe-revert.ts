@@ -1,6 +1,7 @@
 // Gives one open stripe the content of one of its own layers. The target knows from memory in which
 // regions a layer may differ from the live object, so the work follows the changes and not the size
 // of the volume. Only blocks whose checksums differ are written, so a repeated run continues.
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
@@ -10,11 +11,15 @@ import { compareAndCopy, objectOf, type Comparable, type Piece } from "./compare
 import { CopyError } from "./copy-link.ts";
 import { allEnded, currentLayerLinks, type LayerLink } from "./layer-link.ts";
 import type { Membership } from "./membership.ts";
+import { pause } from "./ports.ts";
 import { layerSources, salvage, storeRun, writeSink } from "./salvage.ts";
 import { rotated, Throttle } from "./throttle.ts";
 import type { VolumeIo } from "./volume-io.ts";
 
 const ATTEMPTS = 3;
+/** How long an attempt waits for a layer that no current replica has, unless a rebuild runs. */
+const LAYER_WAIT_MS = 60_000;
+const LAYER_POLL_MS = 1_000;
 const ZERO_CHECKSUM = xxh3(new Uint8Array(CHECKSUM_BLOCK_BYTES));
 
 /** Lists no region, so that the other side decides which ones are compared. */
@@ -26,6 +31,12 @@ const ZEROS: Comparable = {
     Promise.resolve(new BigUint64Array(lengthBytes / CHECKSUM_BLOCK_BYTES).fill(ZERO_CHECKSUM)),
   dataRegions: NO_REGIONS,
 };
+
+/** A layer's size, and the targets of the current replicas on which it is complete. */
+interface Found {
+  readonly holders: readonly string[];
+  readonly sizeBytes: number;
+}
 
 /** The dependencies of {@link StripeRevert}. */
 export interface StripeRevertParts {
@@ -67,7 +78,7 @@ export class StripeRevert {
 
   async #copyBack(name: string, onProgress: (offset: number) => Promise<void>): Promise<void> {
     const { membership, device } = this.#parts;
-    const { holders, sizeBytes } = await this.#find(name);
+    const { holders, sizeBytes } = await this.#awaitLayer(name, onProgress);
     const sources = () => this.#currentAmong(holders, name);
     const live = objectOf(() => sources()[0].link);
     const job = { throttle: this.#throttle, checkpoint: () => device.flush(), onProgress };
@@ -118,8 +129,22 @@ export class StripeRevert {
     }
   }
 
-  /** The layer's size, and the targets of the current replicas on which it is complete. */
-  async #find(name: string): Promise<{ holders: readonly string[]; sizeBytes: number }> {
+  /** Only this client can rebuild a stale replica that has the layer, or find that it is lost. */
+  async #awaitLayer(name: string, onProgress: (offset: number) => Promise<void>): Promise<Found> {
+    const { membership } = this.#parts;
+    const { time } = membership.options;
+    const untilMs = time.nowMs() + LAYER_WAIT_MS;
+    for (;;) {
+      const found = await this.#find(name);
+      if (found !== undefined) return found;
+      const isRebuilding = copiesIn(membership.spec, "Syncing").length > 0;
+      if (membership.isClosing || (time.nowMs() >= untilMs && !isRebuilding)) throw missing(name);
+      await onProgress(0);
+      await pause(time, LAYER_POLL_MS);
+    }
+  }
+
+  async #find(name: string): Promise<Found | undefined> {
     const lists = await allEnded(
       currentLayerLinks(this.#parts.membership).map(async (copy) =>
         (await copy.list()).map((layer) => ({ target: copy.target, layer })),
@@ -129,7 +154,7 @@ export class StripeRevert {
       .flat()
       .filter(({ layer }) => layer.name === name && layer.state === "complete");
     const sizeBytes = found[0]?.layer.sizeBytes;
-    if (sizeBytes === undefined) throw missing(name);
+    if (sizeBytes === undefined) return undefined;
     return { holders: found.map(({ target }) => target), sizeBytes };
   }
 

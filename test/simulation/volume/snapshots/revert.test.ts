@@ -126,3 +126,21 @@ it("a block that is damaged on every copy of the snapshot does not stop the reve
   await story.finish();
   expect(disks.map(({ damaged }) => [...damaged])).toEqual([[33], [33]]);
 });
+
+it.each([
+  ["only a stale copy has", 2],
+  ["no copy has", 1],
+])("a revert does not repeat for ever if %s the layer", async (_name, copies) => {
+  const story = new Story(1, copies);
+  await story.prepare();
+  await story.crashHalfWay();
+  const { maps } = story.first;
+  maps.change({ kind: "leave-out", holder: maps.spec.lease?.holder ?? "", target: "b0" });
+  // A damaged journal makes a target refuse its layer, and the older ones.
+  const [layer] = story.first.target("a0").disk.chain.layers;
+  if (layer !== undefined) layer.state = "filling";
+  if (copies === 1) story.world.judge.deleted("old");
+  maps.cut.clear();
+  await story.until(() => story.last?.state === "Ended");
+  expect(story.last?.snapshotId).toBe(copies === 1 ? "before-r1" : "old");
+});
