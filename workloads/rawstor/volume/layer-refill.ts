@@ -22,8 +22,8 @@ export function stateIn({ layers }: Listing, name: string): LayerInfo["state"] |
 
 /**
  * For a snapshot that no current replica serves: the other replicas that have it, and whether the
- * rebuild of one that lacks it has to wait for them. The listing of a syncing replica overrules the
- * map, since its disk may be new or damaged as well.
+ * volume lacks redundancy until they return; a move or a drain can wait. The listing of a syncing
+ * replica overrules the map, since its disk may be new or damaged as well.
  */
 export function absentHolders(
   spec: RawstorMapSpec,
@@ -34,9 +34,10 @@ export function absentHolders(
   const lacks = ({ target }: MapCopy): boolean =>
     snapshotsMissingOn(spec, target).some((one) => one.id === id) ||
     syncing.some((one) => one.copy.target === target && stateIn(one, layer) !== "complete");
+  const isShort = spec.copies.length - away.length < spec.policy.copies;
   return {
     targets: away.filter((copy) => !lacks(copy)).map(({ target }) => target),
-    isRebuildWaiting: away.some((copy) => copy.retiring !== true && lacks(copy)),
+    isRebuildWaiting: isShort && away.some((copy) => copy.retiring !== true && lacks(copy)),
   };
 }
 

@@ -159,3 +159,18 @@ it.each(["refused layers", "a damaged block"])(
     expect([script.stateOf("old"), script.stateOf("new")]).toEqual(["Ready", "Ready"]);
   },
 );
+
+it("a move does not give up the snapshots that only a retired copy has", async () => {
+  const script = await withSnapshots(2);
+  const { maps } = script.first;
+  script.first.target("b0").crash(600_000, false);
+  await script.write(5);
+  maps.change({ kind: "policy", policy: { ...maps.spec.policy, copies: 1, minCopies: 1 } });
+  maps.change({ kind: "retire", target: "b0" });
+  damageJournal(script, "a0");
+  const move = { from: "a0", reason: "Rebalancing" } as const;
+  maps.change({ kind: "add", copy: { target: "c0", address: "c0" }, move });
+  await script.pass(600_000);
+  await script.until(() => script.copyStateOf("c0") === "Current");
+  expect([script.stateOf("old"), script.stateOf("new")]).toEqual(["Ready", "Ready"]);
+});
