@@ -4,6 +4,7 @@
 // one that fails leaves the volume as it was. Pure.
 import type { MapCopy, MoveReason } from "#api/rawstor/v1alpha1/index.ts";
 import { isImmutable } from "#api/workload/rawstor/volume/immutable-volume.ts";
+import { usesFeature } from "#api/workload/rawstor/volume/volume-features.ts";
 import { isInPlace, type WantedChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import { movedBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
 
@@ -65,6 +66,16 @@ export function planMove(wish: Wish, all: readonly Place[]): Move {
   return { kind: "begins", change: { kind: "add", copy, move: { from, reason } } };
 }
 
+/**
+ * The room that a move of the operator's own choice leaves for a volume that has had snapshots and
+ * has none now. Otherwise each backup would move the copy away, and its end would move it back.
+ */
+function nextBackupBytesOf({ reason, map: { spec } }: Wish): number {
+  const isOptional = reason === "Rebalancing" || reason === "Locality";
+  const hasLayers = spec.snapshots?.some(({ layer }) => layer !== undefined) === true;
+  return isOptional && usesFeature(spec, "snapshots") && !hasLayers ? spec.sizeBytes : 0;
+}
+
 /** What keeps a move off a target, besides what keeps any new copy off it. */
 function obstacleOf(wish: Wish, to: Place, holders: readonly Place[]): string | undefined {
   const { spec, snapshots } = wish.map;
@@ -75,7 +86,11 @@ function obstacleOf(wish: Wish, to: Place, holders: readonly Place[]): string | 
   if (domain !== undefined && rival !== undefined) {
     return `shares its ${failureDomain.toLowerCase()} with the copy on ${rival.target}`;
   }
-  const bytes = movedBytesOf(spec, snapshots, wish.snapshotBytesOn?.(to));
+  const bytes = movedBytesOf(
+    spec,
+    snapshots,
+    wish.snapshotBytesOn?.(to) ?? nextBackupBytesOf(wish),
+  );
   if (to.freeBytes < bytes) return `has ${sizeText(to.freeBytes)} left, not ${sizeText(bytes)}`;
   // On an overcommitted disk the copy would fill the disk, be retired, and be added again.
   if ((to.diskFreeBytes ?? Infinity) < bytes) return `has less than ${sizeText(bytes)} on its disk`;

@@ -1,6 +1,7 @@
 // Scripted moves: what triggers one, what status says, and what happens when a target dies in it.
 import { afterEach, describe, expect, it } from "@jest/globals";
 
+import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";
 
 import { CopiesWorld, GIB, isDone, type CopiesOptions } from "./world.ts";
@@ -192,6 +193,24 @@ describe("rebalancing", () => {
     first.configure({});
     await world.run(1_200);
     expect([fills(), world.moves]).toEqual([[0.8, 0.7], []]);
+  });
+
+  it("does not return a copy to the disk that had no room for its last backup", async () => {
+    world = new CopiesWorld({ rebalance: true });
+    const single = { redundancy: { copies: 1 } };
+    const large = world.addDisk("a-large", 100);
+    world.addVolume("v", 6, single);
+    world.addVolume("other", 70, single);
+    await world.run(60);
+    world.addDisk("b-small", 10);
+    await world.run(600);
+    world.requestSnapshot("v", "backup");
+    await world.run(600);
+    const name = world.mapsOf("v")[0]?.metadata.name ?? "";
+    world.server.userPatch(RAWSTOR_MAP, { namespace: "", name }, { spec: { snapshots: null } });
+    large.store(name, { sizeBytes: 6 * GIB, reservedBytes: 0 });
+    await world.run(1_200);
+    expect(world.moves).toEqual(["Rebalancing v a-large b-small", "Snapshot v b-small a-large"]);
   });
 
   it("fills a disk in proportion to its weight, and leaves a cordoned one alone", async () => {
