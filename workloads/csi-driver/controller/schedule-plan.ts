@@ -22,7 +22,7 @@ export interface ScheduledSnapshot {
   readonly isDeleting: boolean;
   /** False once a user has removed its label. It then only shows that its run has happened. */
   readonly isOwned: boolean;
-  /** An unbound claim names it as its source. */
+  /** An unbound claim names it as its source, or a revert needs it. */
   readonly isAwaited: boolean;
 }
 

@@ -7,6 +7,7 @@ import type { KubeClient, KubeRequest } from "#workloads/platform/kube/index.ts"
 import { listAll, SNAPSHOT_GROUP, type Claim, type ObjectMetadata } from "./kube-objects.ts";
 import { nameUuidOf } from "./names.ts";
 import { restoredSnapshotOf } from "./orphaned-finalizers.ts";
+import { openRequestOf } from "./revert-report.ts";
 import type { ScheduledSnapshot } from "./schedule-plan.ts";
 
 const NAME = /^(.+-[0-9a-f]{8})-(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)$/;
@@ -40,7 +41,7 @@ export async function observeSeries(
   kube: KubeClient,
   claims: readonly Claim[],
 ): Promise<ReadonlyMap<string, readonly ListedSnapshot[]>> {
-  const awaited = new Set(claims.flatMap(restoredSnapshotOf));
+  const awaited = new Set([...claims.flatMap(restoredSnapshotOf), ...claims.flatMap(revertedToOf)]);
   const all = await listAll<VolumeSnapshot>(kube, `${SNAPSHOT_GROUP}/volumesnapshots`);
   const bySeries = new Map<string, ListedSnapshot[]>();
   for (const one of all.flatMap((snapshot) => parseScheduled(snapshot, awaited))) {
@@ -67,6 +68,12 @@ export function renderDeletion(snapshot: ListedSnapshot): KubeRequest {
   const { namespace, name, uid, resourceVersion } = snapshot;
   const body = { preconditions: { uid, resourceVersion } };
   return { method: "DELETE", path: `${pathOf(namespace)}/${name}`, body };
+}
+
+/** The `NAMESPACE/NAME` of the VolumeSnapshot that an open request to revert names, if any. */
+function revertedToOf(claim: Claim): readonly string[] {
+  const name = openRequestOf(claim)?.split("/")[0];
+  return name === undefined ? [] : [`${claim.metadata.namespace}/${name}`];
 }
 
 function parseScheduled(

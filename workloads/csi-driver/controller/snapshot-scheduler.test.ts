@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, it, jest } from "@jest/globals";
 import { Registry } from "prom-client";
 
+import { ANNOTATIONS } from "#api/meta/index.ts";
 import { scheduleAnnotations as KEYS } from "#api/workload/rawstor/csi.ts";
 import { KubeError } from "#workloads/platform/kube/index.ts";
 
@@ -94,6 +95,18 @@ describe("a schedule", () => {
     api.before = ({ method }) => void (method === "DELETE" && api.take(snapshotAt(0)));
     await scheduler.pass();
     expect([times(), snapshotAt(0).status?.readyToUse]).toEqual([["1031"], true]);
+  });
+
+  it("spares the snapshot of a revert until the request has ended", async () => {
+    const { metadata } = api.addClaim("data", HOURLY);
+    await runHours(2);
+    const value = `${snapshotAt(0).metadata.name}/1`;
+    metadata.annotations = { ...HOURLY, [ANNOTATIONS.revertTo]: value };
+    await runHours(1);
+    expect(times()).toEqual(["1100", "1200", "1300"]);
+    metadata.annotations[ANNOTATIONS.revertStatus] = `${value}: Done`;
+    await scheduler.pass();
+    expect(times()).toEqual(["1200", "1300"]);
   });
 
   it("spares a snapshot without the label, a copy of one, and one that a claim waits for", async () => {
