@@ -112,7 +112,11 @@ export class ClaimReverter {
       await this.#step(request, map, csi.volumeHandle, nowMs);
     } catch (cause: unknown) {
       if (!(cause instanceof GrpcFailure)) throw cause;
-      await this.#report(request, { phase: "Pending", message: cause.message });
+      // An accepted request can no longer be withdrawn, and its next step is the VolumeSnapshot.
+      const isAccepted = map.spec.reverts?.last?.id === revertIdOf(request.value);
+      const message = `The safety snapshot has no VolumeSnapshot yet: ${cause.message}`;
+      const pending = { phase: "Pending", message: cause.message } as const;
+      await this.#report(request, isAccepted ? { phase: "Reverting", message } : pending);
     }
   }
 

@@ -179,3 +179,15 @@ it("leaves a volume alone that is bound to another claim", async () => {
   await ask("monday");
   expect(world.map(id)?.spec.reverts).toBeUndefined();
 });
+
+it("says that a revert has begun, also if its VolumeSnapshot is refused", async () => {
+  const quota = new KubeError("KUBE_REFUSED", "exceeded quota", 403);
+  await ask("monday");
+  await finish();
+  reverter = new ClaimReverter((request) =>
+    request.method === "POST" && request.path === SNAPSHOTS ? Promise.reject(quota) : kube(request),
+  );
+  expect(await report()).toMatch(/^monday: Reverting .* safety snapshot .*exceeded quota/);
+  reverter = new ClaimReverter(kube);
+  expect(await report()).toContain("monday: Done");
+});
