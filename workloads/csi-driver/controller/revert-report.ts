@@ -31,10 +31,13 @@ export function openRequestOf({ metadata: { annotations = {} } }: Claim): string
 export function revertReportOf(map: RawstorMap, id: string): RevertReport {
   const { requests = [], refusal, last } = map.spec.reverts ?? {};
   if (last?.id === id) return reportOfRun(map, last);
-  if (requests.at(-1) === id && refusal !== undefined) {
-    return { phase: "Failed", message: `Refused: ${refusal}. ${AGAIN}` };
+  const isRefused = requests.at(-1) === id && refusal !== undefined;
+  const why = isRefused ? `Refused: ${refusal}` : "This value has been used before";
+  if (last !== undefined && last.state !== "Ended") {
+    const { message } = reportOfRun(map, last);
+    return { phase: "Reverting", message: `${why}. The earlier revert goes on. ${message}` };
   }
-  return { phase: "Ignored", message: `This value has been used before. ${AGAIN}` };
+  return { phase: isRefused ? "Failed" : "Ignored", message: `${why}. ${AGAIN}` };
 }
 
 function reportOfRun({ spec, status }: RawstorMap, last: MapRevert): RevertReport {

@@ -191,3 +191,11 @@ it("says that a revert has begun, also if its VolumeSnapshot is refused", async 
   reverter = new ClaimReverter(kube);
   expect(await report()).toContain("monday: Done");
 });
+
+it("a refused request does not hide the revert that goes on", async () => {
+  await ask("monday");
+  await take(last()?.safetyId ?? "");
+  expect(await ask("typo")).toMatch(/^typo: Reverting .*Refused.* earlier revert goes on/);
+  await finish();
+  expect(await report()).toContain("typo: Failed");
+});
