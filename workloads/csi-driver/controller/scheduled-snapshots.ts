@@ -9,6 +9,7 @@ import { nameUuidOf } from "./names.ts";
 import { restoredSnapshotOf } from "./orphaned-finalizers.ts";
 import { openRequestOf } from "./revert-report.ts";
 import type { ScheduledSnapshot } from "./schedule-plan.ts";
+import { listMaps } from "./snapshot-entries.ts";
 
 const NAME = /^(.+-[0-9a-f]{8})-(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)$/;
 const CLAIM_NAME_MAX = 200;
@@ -43,8 +44,9 @@ export async function observeSeries(
 ): Promise<ReadonlyMap<string, readonly ListedSnapshot[]>> {
   const awaited = new Set([...claims.flatMap(restoredSnapshotOf), ...claims.flatMap(revertedToOf)]);
   const all = await listAll<VolumeSnapshot>(kube, `${SNAPSHOT_GROUP}/volumesnapshots`);
+  const lost = all.length === 0 ? new Set<string>() : await observeLostNames(kube);
   const bySeries = new Map<string, ListedSnapshot[]>();
-  for (const one of all.flatMap((snapshot) => parseScheduled(snapshot, awaited))) {
+  for (const one of all.flatMap((snapshot) => parseScheduled(snapshot, awaited, lost))) {
     bySeries.set(one.series, [...(bySeries.get(one.series) ?? []), one]);
   }
   return bySeries;
@@ -70,6 +72,15 @@ export function renderDeletion(snapshot: ListedSnapshot): KubeRequest {
   return { method: "DELETE", path: `${pathOf(namespace)}/${name}`, body };
 }
 
+/**
+ * The CSI names of Lost snapshots, which csi-snapshotter derives from their uids. It never checks a
+ * Ready snapshot again, so only the maps know of the loss.
+ */
+async function observeLostNames(kube: KubeClient): Promise<ReadonlySet<string>> {
+  const entries = (await listMaps(kube)).flatMap(({ spec }) => spec.snapshots ?? []);
+  return new Set(entries.filter(({ state }) => state === "Lost").map(({ name }) => name));
+}
+
 /** The `NAMESPACE/NAME` of the VolumeSnapshot that an open request to revert names, if any. */
 function revertedToOf(claim: Claim): readonly string[] {
   const name = openRequestOf(claim)?.split("/")[0];
@@ -79,6 +90,7 @@ function revertedToOf(claim: Claim): readonly string[] {
 function parseScheduled(
   { metadata, spec, status }: VolumeSnapshot,
   awaited: ReadonlySet<string>,
+  lost: ReadonlySet<string>,
 ): readonly ListedSnapshot[] {
   const { name, namespace, uid, resourceVersion } = metadata;
   const [, stem, year, month, day, hour, minute] = NAME.exec(name) ?? [];
@@ -95,7 +107,7 @@ function parseScheduled(
     resourceVersion,
     dueMs,
     createdMs: Date.parse(metadata.creationTimestamp ?? ""),
-    state: status?.readyToUse === true ? "ready" : unready,
+    state: status?.readyToUse === true && !lost.has(`snapshot-${uid}`) ? "ready" : unready,
     isDeleting: metadata.deletionTimestamp !== undefined,
     isOwned: claimUid !== undefined && stem === stemOf(source, claimUid),
     isAwaited: awaited.has(`${namespace}/${name}`),

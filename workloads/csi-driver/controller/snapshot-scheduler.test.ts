@@ -97,6 +97,17 @@ describe("a schedule", () => {
     expect([times(), snapshotAt(0).status?.readyToUse]).toEqual([["1031"], true]);
   });
 
+  it("does not count a snapshot that its map has lost", async () => {
+    api.addClaim("data", HOURLY);
+    await runHours(2);
+    const name = `snapshot-${snapshotAt(1).metadata.uid}`;
+    api.maps.push({ spec: { snapshots: [{ name, state: "Lost" }] } });
+    await runHours(1);
+    expect(times()).toEqual(["1100", "1200", "1300"]);
+    await runHours(1);
+    expect(times()).toEqual(["1300", "1400"]);
+  });
+
   it("spares the snapshot of a revert until the request has ended", async () => {
     const { metadata } = api.addClaim("data", HOURLY);
     await runHours(2);

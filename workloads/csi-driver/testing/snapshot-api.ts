@@ -34,6 +34,7 @@ export class SnapshotApi {
   /** In the order of their creation. One with a finalizer stays when it is deleted. */
   readonly snapshots = new Map<string, MemorySnapshot>();
   readonly events = new Map<string, { readonly reason: string; readonly message: string }>();
+  readonly maps: object[] = [];
   /** Runs before each request, which fails if it throws. */
   before: (request: KubeRequest) => void = () => undefined;
   /** Runs before a snapshot is deleted. */
@@ -96,6 +97,7 @@ export class SnapshotApi {
     const volumes = Object.entries({ pv: CSI_DRIVER_NAME, foreign: "csi.example.com" });
     const lists: Record<string, readonly object[]> = {
       persistentvolumeclaims: [...this.claims.values()],
+      rawstormaps: this.maps,
       volumesnapshots: [...this.snapshots.values()],
       persistentvolumes: volumes.map(([name, driver]) => {
         return { metadata: { name }, spec: { csi: { driver } } };
