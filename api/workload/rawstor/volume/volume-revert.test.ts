@@ -113,3 +113,12 @@ it.each([
   const spec = after(copying, ...steps, { kind: "promote", target: "a" });
   expect(spec.reverts?.last?.state).toBe(state);
 });
+
+it.each([
+  ["has stripes", { stripe: { index: 0, count: 2, chunkBytes: 4096, volumeBytes: 8192 } }],
+  ["has lost both snapshots", { snapshots: [] }],
+])("a promotion does not repeat the revert of a volume that %s", (_name, change) => {
+  const ended = after(copying, { kind: "leave-out", holder, target: "a" }, reverted);
+  const spec = after({ ...ended, ...change }, { kind: "promote", target: "a" });
+  expect(spec.reverts?.last?.state).toBe("Ended");
+});

@@ -104,12 +104,18 @@ export function refuseOlderCorrection(
   return withFeature(free, "revert");
 }
 
-/** Continues the last revert before the promotion of a copy that was left out during it. */
+/**
+ * Continues the last revert before the promotion of a copy that was left out during it. It does not
+ * with stripes, whose other maps have newer writes, nor if both snapshots are gone, because the
+ * volume would never open again.
+ */
 export function withRevertOfPromoted(spec: RawstorMapSpec, target: string): RawstorMapSpec {
   const last = spec.reverts?.last;
   // A request that has failed before its copying has the epochs of an earlier one.
   const hasCopied = last?.failure === undefined || last.snapshotId === last.safetyId;
-  if (last?.state !== "Ended" || !hasCopied) return spec;
+  if (last?.state !== "Ended" || !hasCopied || spec.stripe !== undefined) return spec;
+  const isReady = (id: string): boolean => snapshotOf(spec, id)?.state === "Ready";
+  if (!isReady(last.snapshotId) && !isReady(last.safetyId)) return spec;
   const copy = spec.copies.find((one) => one.target === target && one.state !== "Current");
   const epoch = copy?.currentUntilEpoch ?? -1;
   const isMixed = epoch >= (last.beganEpoch ?? 0) && epoch <= (last.endedEpoch ?? -1);
