@@ -93,6 +93,8 @@ export const ANNOTATIONS = {
   spreadRelaxed: "oaas.io/spread-relaxed",
   /** On the pods of targets: the pods that have the label `vacated`, separated by commas. */
   vacatedPods: "rawstor.io/vacated-pods",
+  /** On a RawstorVolume: FROM or FROM:TO moves its copies off the OstTarget FROM. */
+  moveCopy: "rawstor.io/move-copy",
   /** Names the stale copy that may become the current one of a lost volume. */
   promoteCopy: "rawstor.io/promote-copy",
   /**
@@ -108,6 +110,12 @@ export const ANNOTATIONS = {
   deleteData: "rawstor.io/delete-data",
   /** On a RawstorMap with snapshots: the file system of its claim; empty for a raw block volume. */
   fileSystem: "rawstor.io/file-system",
+  /** On a claim: `SNAPSHOT` or `SNAPSHOT/LABEL`. A new value reverts it to that VolumeSnapshot. */
+  revertTo: "rawstor.io/revert-to",
+  /** On a claim, from the driver: that value, a colon, and the phase of the request. */
+  revertStatus: "rawstor.io/revert-status",
+  /** On a claim, from the driver: the progress of a revert, its safety snapshot, or its failure. */
+  revertMessage: "rawstor.io/revert-message",
   /** On a RawstorMap: mds and the operator leave it and its data alone. */
   paused: "rawstor.io/paused",
   /** On a retained RawstorMap: the namespace whose RawstorVolumes may adopt it. */

@@ -4,6 +4,7 @@
 import { backoffMs, errorMessage, PlatformError, type Logger } from "#api/base/index.ts";
 import type { MapCopy, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { isImmutable } from "#api/workload/rawstor/volume/immutable-volume.ts";
+import { isCopyingBack } from "#api/workload/rawstor/volume/revert-state.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";
 import { readyLayersOn } from "#api/workload/rawstor/volume/volume-snapshots.ts";
@@ -148,7 +149,7 @@ export class Worker {
       return undefined;
     }
     const map = this.#maps.get(id);
-    if (map?.spec.source === undefined) this.#clones?.forget(id);
+    if (map === undefined || !needsFilling(map)) this.#clones?.forget(id);
     const step = map === undefined ? this.#stepWithoutMap(id) : this.#nextStep(map);
     for (const lane of this.#allLanes) if (lane !== step?.lane) lane.remove(id);
     if (step === undefined) this.#failureCounts.delete(id);
@@ -204,8 +205,8 @@ export class Worker {
     const deletion = retired && { lane: lanes.delete, run: () => this.#deleteCopy(map, retired) };
     // A deletion that has failed may be waiting for a repair.
     if (deletion !== undefined && !this.#failureCounts.has(nameOf(map))) return deletion;
-    // The client that fills a clone also repairs it.
-    const repair = map.spec.source === undefined ? this.#repairStep(map) : this.#fillStep(map);
+    // The client that fills a clone or reverts a volume also repairs it.
+    const repair = needsFilling(map) ? this.#fillStep(map) : this.#repairStep(map);
     return repair ?? deletion;
   }
 
@@ -434,6 +435,10 @@ async function forAllCopies(
   );
   const failed = results.find((one) => one.status === "rejected");
   if (failed !== undefined) throw failed.reason;
+}
+
+function needsFilling({ spec }: RawstorMap): boolean {
+  return spec.source !== undefined || isCopyingBack(spec);
 }
 
 function nameOf({ metadata }: RawstorMap): string {

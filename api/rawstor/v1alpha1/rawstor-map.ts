@@ -13,6 +13,7 @@ import type {
 } from "../../meta/index.ts";
 
 import type { MapEncryption, MapExport, MapPassphraseChange, MapQos } from "./map-access.ts";
+import type { MapReverts } from "./map-revert.ts";
 import type { MapSource } from "./map-source.ts";
 import type { MapStripe } from "./map-stripe.ts";
 import type { FailureDomain, Locality } from "./policy.ts";
@@ -96,6 +97,8 @@ export interface RawstorMapSpec {
   readonly snapshots?: readonly MapSnapshot[];
   /** Set while mds fills a clone; no client may open it until then. Default: it is complete. */
   readonly source?: MapSource;
+  /** Reverts to its own snapshots; in the first stripe only. Default: none was requested. */
+  readonly reverts?: MapReverts;
   /** The client that may write. Default: none. */
   readonly lease?: MapLease;
   /**
@@ -170,7 +173,23 @@ export interface MapCopy {
   readonly retiring?: boolean;
   /** Last epoch in which it was current; it lacks later snapshots. Default: it has none. */
   readonly currentUntilEpoch?: Int64;
+  /** Set while it takes the place of another copy. Default: it does not. */
+  readonly move?: CopyMove;
 }
+
+/** The move of a copy to another target. */
+export interface CopyMove {
+  /** The OstTarget whose copy is removed once the new one is current. */
+  readonly from: DnsName;
+  /** Why the copy moves. */
+  readonly reason: MoveReason;
+}
+
+/**
+ * Growth, Snapshot: the old target lacks room for it. Request: the annotation rawstor.io/move-copy.
+ * Locality: policy.locality Preferred. Rebalancing: the old target is fuller than others.
+ */
+export type MoveReason = "Growth" | "Snapshot" | "Request" | "Locality" | "Rebalancing";
 
 /**
  * Current: has every write, and is read. Syncing: takes every write, and what it lacks is copied.

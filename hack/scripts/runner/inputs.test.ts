@@ -27,7 +27,8 @@ const suites = listSuites(tree.files, 5_000_000);
 const e2e = suites.filter(({ name }) => name.startsWith("e2e/"));
 const hashBefore = inputHasher(tree, graph);
 const CODE = "export const edited = 1;\n";
-const CLAIMS = "handover claim stripes claim-database snapshots full-disks claim-sanity".split(" ");
+const CLAIMS =
+  "handover claim stripes claim-database snapshots full-disks rebalance claim-sanity".split(" ");
 const METHOD_RUN = "workloads/odgm/invoke/method-run.ts";
 
 /** The names of those suites whose pass is lost when the file gets a further line. */
@@ -49,13 +50,13 @@ describe("an edit", () => {
     {
       file: "workloads/csi-driver/node/growth.ts",
       line: CODE,
-      want: [...CLAIMS, "locked-down", "release", "stock-kernel"],
+      want: [...CLAIMS, "locked-down", "release", "velero", "stock-kernel"],
     },
     {
       file: METHOD_RUN,
       line: CODE,
       want: E2E_SUITES.map(({ name }) => name).filter(
-        (name) => ![...CLAIMS, "stock-kernel"].includes(name),
+        (name) => ![...CLAIMS, "velero", "stock-kernel"].includes(name),
       ),
     },
     // These suites write a release, whose chart has the dashboards.
