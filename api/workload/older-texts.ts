@@ -124,6 +124,11 @@ export function parseVolumeTrouble(trouble = ""): VolumeTrouble {
   };
 }
 
+/** Whether the trouble of a volume says that this target had no room. */
+export function isRefusalOf(trouble: string | undefined, target: string): boolean {
+  return parseVolumeTrouble(trouble).isNoRoom && namesInFailure(trouble ?? "").includes(target);
+}
+
 /** Splits the message of an OPackage's condition; undefined if it concerns no single deployment. */
 export function parseDeploymentMessage(
   message: string,

@@ -385,7 +385,7 @@ export interface VolumeMove {
    */
   readonly summary: string;
   /**
-   * What moves and why, or why it cannot.
+   * The copy that moves and the reason, or the obstacle to its move.
    *
    * @maxLength 4096
    */

@@ -1,7 +1,7 @@
 // Keeps the copies of one map on targets that serve, whether a RawstorVolume owns the map or its
 // data is retained. Pure.
-import type { MapCopy, MapWork, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { namesInFailure, parseVolumeTrouble } from "#api/workload/older-texts.ts";
+import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { isRefusalOf } from "#api/workload/older-texts.ts";
 import { isImmutable } from "#api/workload/rawstor/volume/immutable-volume.ts";
 import { changeMap, copiesIn, type WantedChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import { copyBytesOf, reserveBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
@@ -71,16 +71,10 @@ function lacksRoom(given: Copies, { state, disk }: MapCopy, at: Place): boolean 
   const { spec, work, snapshots } = given;
   if (state === "Current" || at.downSinceMs !== undefined) return false;
   if (at.isFull === true) return true;
-  const hasFailed = hasRefused(work, at.target);
+  const hasFailed = isRefusalOf(work?.trouble, at.target);
   if (disk !== undefined || (state === "Syncing" && !hasFailed)) return false;
   const neededBytes = copyBytesOf(spec, snapshots) + (hasFailed ? reserveBytesOf(spec) : 0);
   return (at.availableBytes ?? Infinity) < neededBytes;
-}
-
-/** Whether the client's last report says that this target had no room. */
-export function hasRefused(work: MapWork | undefined, target: string): boolean {
-  const { trouble = "" } = work ?? {};
-  return parseVolumeTrouble(trouble).isNoRoom && namesInFailure(trouble).includes(target);
 }
 
 function followTargets(spec: RawstorMapSpec, places: readonly Place[]): readonly WantedChange[] {

@@ -3,6 +3,7 @@
 // request, locality and rebalancing. Pure.
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { CopyMove, MoveReason, VolumeMove } from "#api/rawstor/v1alpha1/index.ts";
+import { isReverting } from "#api/workload/rawstor/volume/revert-state.ts";
 import { stripeIdOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import { present } from "#controllers/objects/index.ts";
 
@@ -133,8 +134,9 @@ function pauseOf({ map, laterStripes = [] }: Observed) {
   if (all.some((one) => one?.isPaused === true)) {
     return { kind: "blocked", message: "its map is paused" } as const;
   }
-  if (all.every((one) => one?.spec.source === undefined)) return undefined;
-  return { kind: "blocked", message: "it is being filled from a snapshot" } as const;
+  const isFilled = map !== undefined && (map.spec.source !== undefined || isReverting(map.spec));
+  if (!isFilled) return undefined;
+  return { kind: "blocked", message: "a snapshot is being copied into it" } as const;
 }
 
 function reportOf(map: Copies, { from, reason }: CopyMove, to: string): VolumeMove {

@@ -25,7 +25,8 @@ export function parseRequest(
   const unknown = names.find((name) => !places.some(({ target }) => target === name));
   if (unknown !== undefined || names.length > 2 || from === to) {
     const why = unknown === undefined ? "" : `; there is no OstTarget "${unknown.slice(0, 253)}"`;
-    const message = `annotation ${ANNOTATIONS.moveCopy}: use FROM or FROM:TO, the names of two different OstTargets${why}`;
+    const fix = "use FROM or FROM:TO, the names of two different OstTargets";
+    const message = `annotation ${ANNOTATIONS.moveCopy}: ${fix}${why}`;
     return { wishes: [], report: { summary: "Request: invalid", message } };
   }
   const allows = ({ target }: Place): boolean => to === undefined || target === to;

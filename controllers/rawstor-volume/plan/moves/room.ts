@@ -1,10 +1,10 @@
 // Wishes to move a copy off a target that has refused a growth or a snapshot for lack of room. The
 // refusal is the trigger, and not the target's report, which may be old and does not show which
 // copies have grown already. Pure.
-import { parseSnapshotFailure } from "#api/workload/older-texts.ts";
+import { isRefusalOf, parseSnapshotFailure } from "#api/workload/older-texts.ts";
 import { copyCountOn, growthBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
 
-import { hasRefused, type Copies } from "../copies.ts";
+import type { Copies } from "../copies-plan.ts";
 import type { Place } from "../placement.ts";
 import { activeCopies, type Wish } from "./move.ts";
 
@@ -14,7 +14,7 @@ export function roomWishes(maps: readonly Copies[], places: readonly Place[]): r
     places.some(({ target, availableBytes = 0 }) => target === name && availableBytes < bytes);
   const ofGrowth = maps.flatMap((map) =>
     activeCopies(map)
-      .filter(({ target }) => hasRefused(map.work, target))
+      .filter(({ target }) => isRefusalOf(map.work?.trouble, target))
       .filter(({ target }) => lacks(target, growthBytesOf(map.spec)))
       .map(({ target }): Wish => ({ reason: "Growth", map, from: target })),
   );

@@ -1,6 +1,5 @@
 // A simulated target: it admits objects up to its capacity, and reports only when asked to.
 import { OST_TARGET } from "#api/rawstor/v1alpha1/index.ts";
-import type { KubeObject } from "#controllers/runtime/index.ts";
 import type { FakeApiServer } from "#controllers/runtime/testing/index.ts";
 
 /** The size of a copy's object, and the room that it reserves for snapshots. */
@@ -35,7 +34,7 @@ export class Disk {
     const spec = { nodeName: hostOf(this.name), path: "/disk", ...more };
     const head = { apiVersion: "rawstor.io/v1alpha1", kind: "OstTarget" };
     const target = { ...head, metadata: { name: this.name }, spec };
-    this.#server.userApply(OST_TARGET, target as KubeObject);
+    this.#server.userApply(OST_TARGET, target);
   }
 
   /** Creates or enlarges an object. Returns the refusal in the words of a real target, if any. */

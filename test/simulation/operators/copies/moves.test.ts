@@ -2,6 +2,7 @@
 import { afterEach, describe, expect, it } from "@jest/globals";
 
 import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
+import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";
 
 import { CopiesWorld, GIB, isDone, type CopiesOptions } from "./world.ts";
@@ -99,6 +100,21 @@ describe("the annotation", () => {
       summary: `Request: ${state}`,
       message: expect.stringContaining(text),
     });
+  });
+
+  const last = { id: "r", state: "Copying", snapshotId: "s", safetyId: "t" };
+  it.each([
+    [{ metadata: { annotations: { "rawstor.io/paused": "true" } } }, "is paused"],
+    [{ spec: { reverts: { requests: ["r"], last } } }, "a snapshot is being copied"],
+  ])("waits while the map has %j", async (patch, text) => {
+    await start();
+    world.addDisk("c-new", 20);
+    const name = world.mapsOf("v")[0]?.metadata.name ?? "";
+    world.server.userPatch(RAWSTOR_MAP, { namespace: "", name }, patch);
+    await world.run(10);
+    world.requestMove("v", "a-old");
+    await world.run(60);
+    expect([world.moves, status()?.move?.message]).toEqual([[], expect.stringContaining(text)]);
   });
 
   it("is not undone by rebalancing", async () => {

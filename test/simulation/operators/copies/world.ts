@@ -13,7 +13,7 @@ import { hasSnapshotWork } from "#api/workload/rawstor/volume/volume-snapshots.t
 import { stripeIdsOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import { rawstorVolumeController } from "#controllers/rawstor-volume/reconcile.ts";
-import { Manager, type KubeObject, type Live } from "#controllers/runtime/index.ts";
+import { Manager, type Live } from "#controllers/runtime/index.ts";
 import {
   Dice,
   FakeApiServer,
@@ -80,7 +80,7 @@ export class CopiesWorld {
     const head = { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorVolume" };
     const spec = { size: `${sizeGiB * 1024}Mi`, policy };
     const volume = { ...head, metadata: { namespace: NAMESPACE, name }, spec };
-    this.server.userApply(RAWSTOR_VOLUME, volume as KubeObject);
+    this.server.userApply(RAWSTOR_VOLUME, volume);
   }
 
   patchVolume(name: string, patch: object): void {
