@@ -569,7 +569,7 @@ spec:
                   type: object
                   properties:
                     message:
-                      description: What moves and why, or why it cannot.
+                      description: The copy that moves and the reason, or the obstacle to its move.
                       type: string
                       maxLength: 4096
                     summary:
