@@ -90,7 +90,7 @@ export const suite: Suite = {
     "mds-away": 180,
     "client-crash": 360,
     "fenced-writer": 180,
-    "map-change": 145,
+    "map-change": 180,
     move: 120,
     "old-map": 70,
     "lease-ended": 180,

@@ -2,7 +2,6 @@
 import { afterEach, describe, expect, it } from "@jest/globals";
 
 import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
-import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";
 
 import { CopiesWorld, GIB, isDone, type CopiesOptions } from "./world.ts";
