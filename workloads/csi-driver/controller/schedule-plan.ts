@@ -45,7 +45,7 @@ export interface SchedulePlan<T> {
   readonly problem?: { readonly reason: string; readonly message: string };
 }
 
-/** Plans for a claim, or for the snapshots of one that is gone. `nowMs` is the API server's time. */
+/** Plans for a claim, or the snapshots of one that is gone. `nowMs` is the API server's time. */
 export function planSchedule<T extends ScheduledSnapshot>(
   claim: ScheduledClaim | undefined,
   snapshots: readonly T[],

@@ -52,7 +52,7 @@ export class SnapshotScheduler {
     this.#kube = kube;
     this.#due = new Gauge({
       name: "rawstor_snapshot_due_timestamp_seconds",
-      help: "When the run after a claim's newest Ready snapshot is due; 0 for an unusable schedule.",
+      help: "When the run after a claim's newest Ready snapshot is due; 0 for a bad schedule.",
       labelNames: ["namespace", "persistentvolumeclaim"],
       registers: [registry],
     });
@@ -207,8 +207,9 @@ function scheduledClaimOf(
   if (policy === undefined || !foreign.has(claim.spec.volumeName ?? "")) {
     return { createdMs, state, policy };
   }
+  const fault = `annotation ${scheduleAnnotations.schedule} needs a volume of ${CSI_DRIVER_NAME}`;
   const fix = "remove it, or use a StorageClass of that driver";
-  const message = `annotation ${scheduleAnnotations.schedule} needs a volume of ${CSI_DRIVER_NAME}; ${fix}`;
+  const message = `${fault}; ${fix}`;
   return { createdMs, state, policy: { kind: "invalid", message } };
 }
 
