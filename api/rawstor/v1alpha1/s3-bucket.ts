@@ -90,7 +90,8 @@ export interface S3BucketSpec {
   /**
    * Enabled: a write or delete keeps the previous object as a version. Suspended: it replaces the
    * version null and keeps the others. Without the field, the bucket keeps the state that it has.
-   * Once a bucket has had versioning, its store cannot return to a release without it. Default: off.
+   * Once a bucket has had versioning, its store cannot return to a release without it. Default:
+   * off.
    */
   readonly versioning?: S3Versioning;
   /**

@@ -39,7 +39,7 @@ interface Stored extends Version {
   readonly sinceMs: number;
 }
 
-/** The names of a bucket's versions that existed throughout a request, in order, and at any time. */
+/** The names of the versions that existed throughout a request, in order, and at any time. */
 export interface Watch {
   readonly bucketId: string;
   readonly always: Set<string>;
@@ -54,9 +54,9 @@ export function nameOf({ key, id, etag }: Omit<Version, "etag"> & { etag?: strin
 const namesOf = (versions: readonly Version[]): string[] =>
   versions.flatMap((one) => [nameOf(one), nameOf({ key: one.key, id: one.id })]);
 
-/** Checks each batch's effect on the versions of each key. It shares only formats with the store. */
+/** Checks each batch's effect on the versions of a key. It shares only formats with the store. */
 export class VersionJudge {
-  /** The deletions of versions that may take effect. Clients add them, and remove those that ended. */
+  /** The deletions of versions that may take effect. Clients add and remove them. */
   readonly asked = new Set<{
     readonly bucketId: string;
     readonly name: string;

@@ -1,6 +1,6 @@
 // Listings of objects, versions and uploads. A page continues after the last key that it saw, so no
-// key that exists throughout is missed or repeated. The keys under a common prefix are skipped in the
-// index, so a listing costs about as much as it returns.
+// key that exists throughout is missed or repeated. The keys under a common prefix are skipped in
+// the index, so a listing costs about as much as it returns.
 import { cutUtf8 } from "#api/base/index.ts";
 import {
   NULL_VERSION,

@@ -137,7 +137,7 @@ export class Quotas {
     tally.includedBytes = mark.writtenBytes;
   }
 
-  /** The bytes of all versions and open uploads, or undefined if the bucket has too many entries. */
+  /** The bytes of all versions and open uploads, or undefined if there are too many entries. */
   async #count({ id: bucketId, versioning }: Bucket): Promise<number | undefined> {
     const { index, tuning } = this.#context;
     let [bytes, left] = [0, tuning.recountEntries];

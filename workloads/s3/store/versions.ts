@@ -1,5 +1,5 @@
 // Finds the versions of a key, and plans the batches that add and remove one. Requests and the
-// sweeper share it. Every plan is conditional on all that it has read, so the reads need no snapshot.
+// sweeper share it. Every plan is conditional on what it has read, so reads need no snapshot.
 //
 // The bytes of a version are named by one entry. That entry moves at most once: an object from
 // before versioning leaves `objectKey` for `versionKey`, and never returns. The sweeper's scan and
@@ -44,7 +44,7 @@ export interface Found {
 export interface Added {
   readonly batch: IndexBatch;
   readonly versionId: string;
-  /** Whether the batch destroys an object, namely the null version while versioning is suspended. */
+  /** Whether the batch destroys an object: the null version, while versioning is suspended. */
   readonly destroys: boolean;
 }
 

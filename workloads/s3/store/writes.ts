@@ -1,5 +1,5 @@
-// PUT, DELETE, and changes of headers and tags. Without versioning, an unconditional PUT or DELETE is
-// one commit and reads nothing: the chunks and parts of the replaced object are left to the sweeper.
+// PUT, DELETE, and changes of headers and tags. Without versioning, an unconditional PUT or DELETE
+// is one commit and reads nothing: the replaced chunks and parts are left to the sweeper.
 import {
   type Content,
   NULL_VERSION,

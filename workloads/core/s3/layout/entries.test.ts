@@ -49,7 +49,7 @@ describe("values", () => {
   });
 
   it.each([
-    ["\u0002[]", "NEWER_FORMAT"],
+    ["\u0003[]", "NEWER_FORMAT"],
     ["", "DAMAGED"],
     ["\u0001[", "DAMAGED"],
     ["\u0001[]", "DAMAGED"],

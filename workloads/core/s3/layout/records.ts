@@ -2,7 +2,7 @@
 // are few, so their fields are stored by name, and a new optional field needs no new version.
 import { type Codec, plainCodec, VERSIONS_FORMAT } from "./codec.ts";
 
-/** Marks an index as initialized. Only a recovery and the first bucket with versioning change it. */
+/** Marks an index as initialized. Only a recovery and the first use of versioning change it. */
 export interface StoreEntry {
   readonly id: string;
   readonly createdMs: number;
@@ -24,7 +24,7 @@ export interface StoredCorsRule {
   readonly maxAgeSeconds?: number;
 }
 
-/** Enabled: a write adds a version. Suspended: it replaces the null version, and keeps the others. */
+/** Enabled: a write adds a version. Suspended: it replaces only the null version. */
 export type Versioning = "Enabled" | "Suspended";
 
 /** The settings that the owner of a bucket chooses. */
@@ -44,7 +44,7 @@ export interface BucketSettings {
 }
 
 /**
- * A bucket. It is set and removed together with its `liveBucketKey`, whose value is {@link liveValue}.
+ * A bucket. It is set and removed together with its `liveBucketKey`; see {@link liveValue}.
  * Objects, uploads, parts and usage of an id without that entry are garbage.
  */
 export interface BucketEntry {

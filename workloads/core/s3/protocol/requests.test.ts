@@ -62,7 +62,7 @@ describe("a request", () => {
     ],
     ["PUT /abc/k", { "x-amz-write-offset-bytes": "3" }, "NotImplemented"],
     ["PUT /abc/k", { "content-range": "bytes 0-1/9" }, "NotImplemented"],
-    ["DELETE /abc/k?versionId=7", {}, "DeleteObject"],
+    ["DELETE /abc/k?versionId=7", {}, "DeleteObject abc k"],
     ["DELETE /abc/k", { "if-unmodified-since": "x" }, "NotImplemented"],
     ["POST /abc", {}, "PostObject abc "],
     ["PUT /abc/k?x-amz-meta-a=b%0D%0Ac", {}, "InvalidArgument"],
@@ -90,11 +90,13 @@ describe("a request", () => {
 
   it.each([
     ["abc/a+b", "a b"],
-    ["/abc/a%20b?versionId=null", "a b"],
+    ["/abc/a%20b", "a b"],
     ["abc/a%2Bb", "a+b"],
     ["abc%2F%C3%A9+%252B", "é %2B"],
   ])("copies from %s", (source, key) => {
     expect(parseCopySource(source)).toEqual({ bucket: "abc", key });
+    const versioned = parseCopySource(`${source}?versionId=7`);
+    expect(versioned).toEqual({ bucket: "abc", key, versionId: "7" });
   });
 
   it.each([
