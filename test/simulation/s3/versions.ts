@@ -1,3 +1,5 @@
+// The judge of versions. It reads a key's versions from the index before and after each batch, and
+// checks that only a client's delete, an expiry or a new null version has removed one.
 import {
   BUCKET,
   liveBucketKey,
