@@ -162,6 +162,12 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
     images: VOLUMES,
     about: [...CLAIMS, "config/optional/snapshots"],
   },
+  {
+    name: "rebalance",
+    minutes: 7,
+    images: VOLUMES,
+    about: [...CLAIMS, "config/optional/snapshots"],
+  },
   { name: "claim-sanity", minutes: 3, images: VOLUMES, about: CLAIMS },
   {
     name: "ost-target",
@@ -358,6 +364,12 @@ const OTHERS: readonly E2eSuite[] = [
     images: CODE,
     about: [...OPERATOR, ...GRID, "config/optional/relay", "docs/guides/sites.md"],
     cluster: "own",
+  },
+  {
+    name: "velero",
+    minutes: 6,
+    images: VOLUMES,
+    about: ["hack/cluster/build/velero.ts", "docs/guides/snapshots.md"],
   },
   { name: "stock-kernel", minutes: 5.5, images: [], about: [DRIVER], cluster: "none" },
 ];

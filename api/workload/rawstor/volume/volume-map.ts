@@ -2,6 +2,7 @@
 // be; the client that holds the lease records which of them are current. Each change is stored by
 // compare-and-swap and touches at most one copy, so that two writers never undo each other.
 import type {
+  CopyMove,
   CopyState,
   MapCopy,
   MapPolicy,
@@ -10,6 +11,7 @@ import type {
 } from "../../../rawstor/v1alpha1/index.ts";
 import { refuseWriter, seal, sealedAfterWriter, type SealChange } from "./immutable-volume.ts";
 import type { MapOutcome, MapRefusal } from "./map-outcome.ts";
+import { isReverting, REVERTING_MESSAGE } from "./revert-state.ts";
 import { changeAccess, withKey, type AccessChange, type KeyChange } from "./volume-access.ts";
 import type { AttachmentChange, AttachRequest } from "./volume-attachment.ts";
 import { attachmentOf, changeAttachment, refuseClient, withClient } from "./volume-attachment.ts";
@@ -18,6 +20,15 @@ import { changeExport, withLostWrites } from "./volume-export.ts";
 import { refuseOlderClient } from "./volume-features.ts";
 import type { PassphraseChange, PassphraseRequest } from "./volume-passphrase.ts";
 import { changePassphrase, isNewerWrapping, withNewerWrapping } from "./volume-passphrase.ts";
+import type { RevertRequest, RevertStep } from "./volume-revert.ts";
+import {
+  changeRevert,
+  refuseOlderCorrection,
+  requestRevert,
+  withNewerReverts,
+  withRevertOfPromoted,
+  withSettledRevert,
+} from "./volume-revert.ts";
 import { recordSize, requestSize, withSize } from "./volume-size.ts";
 import type { PendingFailure, SnapshotChange, SnapshotHolderChange } from "./volume-snapshots.ts";
 import {
@@ -62,8 +73,10 @@ export type WantedChange =
     }
   | { readonly kind: "policy"; readonly policy: MapPolicy }
   | { readonly kind: "grow"; readonly toBytes: number }
-  /** Adds a copy, which the client then fills. */
-  | { readonly kind: "add"; readonly copy: CopyPlace }
+  /** Adds a copy, which the client then fills. With `move`, only if all copies are in place. */
+  | { readonly kind: "add"; readonly copy: CopyPlace; readonly move?: CopyMove }
+  /** Records that the copy no longer takes the place of another. */
+  | { readonly kind: "end-move"; readonly target: string }
   /** Removes the copy once there are enough others or, with `isWanted`, keeps it after all. */
   | { readonly kind: "retire"; readonly target: string; readonly isWanted?: boolean }
   /** Records a new address of the target. */
@@ -119,7 +132,10 @@ type LeaseChange =
   | ({ readonly kind: "correct"; readonly holder: string } & NewerMap);
 
 /** The state of the map that a target stored with an epoch. */
-export interface NewerMap extends Pick<RawstorMapSpec, "features" | "snapshots" | "encryption"> {
+export interface NewerMap extends Pick<
+  RawstorMapSpec,
+  "features" | "snapshots" | "reverts" | "encryption"
+> {
   readonly epoch: number;
   readonly sizeBytes: number;
   readonly copies: readonly (Pick<MapCopy, "target" | "state"> & { readonly address?: string })[];
@@ -135,6 +151,8 @@ export type MapChange =
   | PendingFailure
   | ReaderChange
   | FillChange
+  | RevertRequest
+  | RevertStep
   | PassphraseChange
   | SealChange;
 
@@ -157,6 +175,14 @@ export function copiesIn(
   return spec.copies.filter((copy) => copy.state === state);
 }
 
+/** Whether the map has exactly the copies of its policy, all current, and none comes or goes. */
+export function isInPlace({ epoch, copies, policy }: RawstorMapSpec): boolean {
+  const held = copies.filter(({ state, retiring }) => state !== "Out" || retiring !== true);
+  const stays = ({ state, retiring, move }: MapCopy): boolean =>
+    state === "Current" && retiring !== true && move === undefined;
+  return epoch > 0 && held.length === policy.copies && held.every(stays);
+}
+
 /**
  * Targets without which a degraded volume would stop. A volume with all its copies has none, even
  * with one copy only: waiting would not make it safer.
@@ -169,7 +195,7 @@ export function lastCopyTargets(spec: RawstorMapSpec): readonly string[] {
 
 /** Applies `change` to a map. */
 export function changeMap(spec: RawstorMapSpec, change: MapChange): MapOutcome {
-  return sealedAfterWriter(spec, outcomeOf(spec, change));
+  return withSettledRevert(sealedAfterWriter(spec, outcomeOf(spec, change)));
 }
 
 function outcomeOf(spec: RawstorMapSpec, change: MapChange): MapOutcome {
@@ -215,6 +241,12 @@ function outcomeOf(spec: RawstorMapSpec, change: MapChange): MapOutcome {
     case "fill":
     case "filled":
       return changeFill(spec, change);
+    case "request-revert":
+    case "refuse-revert":
+      return requestRevert(spec, change);
+    case "revert-progress":
+    case "reverted":
+      return changeRevert(spec, change);
     case "detach":
     case "fail":
     case "revoke":
@@ -252,10 +284,11 @@ function changeWanted(
       return unlessEqual(spec, { policy: change.policy });
     case "grow":
       return requestSize(spec, change.toBytes);
-    case "add": {
-      if (find(spec, change.copy.target) !== undefined) return same;
-      return changed({ ...spec, copies: [...spec.copies, { ...change.copy, state: "Out" }] });
-    }
+    case "add":
+      return add(spec, change.copy, change.move);
+    case "end-move":
+      if (find(spec, change.target) === undefined) return same;
+      return update(spec, change.target, ({ move: _, ...copy }) => copy);
     case "retire":
       return update(spec, change.target, ({ retiring: _, ...copy }) =>
         change.isWanted === true ? copy : { ...copy, retiring: true },
@@ -310,7 +343,7 @@ function changeHeld(spec: RawstorMapSpec, change: HolderChange): MapOutcome {
     case "renew":
       return nextEpoch(changed(spec));
     case "correct":
-      return correct(spec, change);
+      return refuseOlderCorrection(spec, change) ?? correct(spec, change);
     case "take-snapshot":
     case "fail-snapshot":
     case "drop-snapshot":
@@ -355,6 +388,16 @@ function place(spec: RawstorMapSpec, wanted: readonly CopyPlace[]): MapOutcome {
     .filter(({ target }) => !wanted.some((one) => one.target === target))
     .map((copy): MapCopy => ({ ...copy, state: "Out", retiring: true }));
   return unlessEqual(spec, { copies: [...wanted.map(fresh), ...left] });
+}
+
+/** A move that was planned from an outdated map is dropped, so a map never has two. */
+function add(spec: RawstorMapSpec, copy: CopyPlace, move: CopyMove | undefined): MapOutcome {
+  if (find(spec, copy.target) !== undefined) return same;
+  if (move !== undefined && !(isInPlace(spec) && find(spec, move.from)?.state === "Current")) {
+    return same;
+  }
+  const added: MapCopy = { ...copy, state: "Out", ...(move === undefined ? {} : { move }) };
+  return changed({ ...spec, copies: [...spec.copies, added] });
 }
 
 function find({ copies }: RawstorMapSpec, target: string): MapCopy | undefined {
@@ -410,6 +453,7 @@ function open(spec: RawstorMapSpec, change: Extract<HolderChange, { kind: "open"
   if (spec.source !== undefined && !isBackground) {
     return refused("NotMade", "it is still being filled from its source");
   }
+  if (isReverting(spec) && !isBackground) return refused("NotMade", REVERTING_MESSAGE);
   const { lease } = spec;
   if (lease?.holder === holder) return same;
   const unsupported = refuseOlderClient(spec, change) ?? refuseWriter(spec, change);
@@ -483,7 +527,7 @@ function correct(spec: RawstorMapSpec, newer: NewerMap): MapOutcome {
   const sizeBytes = Math.max(spec.sizeBytes, newer.sizeBytes);
   const keyed = withNewerWrapping(spec, newer.encryption);
   return changed({
-    ...withSize(withNewerSnapshots(keyed, newer), sizeBytes),
+    ...withSize(withNewerReverts(withNewerSnapshots(keyed, newer), newer.reverts), sizeBytes),
     epoch: newer.epoch + 1,
     copies,
   });
@@ -530,6 +574,7 @@ function promote(spec: RawstorMapSpec, target: string): MapOutcome {
     return one.target === target ? { ...one, state: "Current" } : copyLeftOut(spec, one);
   });
   // A mounted file system must not continue on data that lacks its last writes.
-  const { lease: _, attachment: _attachment, ...rest } = withLossByPromotion(spec, target);
+  const promoted = withLossByPromotion(withRevertOfPromoted(spec, target), target);
+  const { lease: _, attachment: _attachment, ...rest } = promoted;
   return changed(withLostWrites({ ...rest, epoch: spec.epoch + 1, copies }));
 }
