@@ -45,6 +45,9 @@ spec:
           image: oaas-operator.local/csi-driver:dev
           imagePullPolicy: IfNotPresent
           args: [--mode=controller, --socket=/csi/csi.sock, "--health-listen=:9090"]
+          ports:
+            - name: health
+              containerPort: 9090
           livenessProbe:
             httpGet: { path: /healthz, port: 9090 }
             initialDelaySeconds: 10
@@ -108,6 +111,7 @@ spec:
             - --leader-election
             - --http-endpoint=:8082
             - --timeout=120s
+            - --retry-interval-max=30s
           livenessProbe:
             httpGet: { path: /healthz/leader-election, port: 8082 }
             initialDelaySeconds: 10

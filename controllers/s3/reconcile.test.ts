@@ -267,7 +267,11 @@ describe("a bucket", () => {
     });
 
     it.each([
-      ["the store forbids them", () => putStore({ allowPublicReads: false }), "spec.allowPublicReads"],
+      [
+        "the store forbids them",
+        () => putStore({ allowPublicReads: false }),
+        "spec.allowPublicReads",
+      ],
       [
         "its namespace is taken out",
         () => putStore({ ...allowed, allowedNamespaces: [] }),
@@ -284,12 +288,49 @@ describe("a bucket", () => {
       expect(world.server.read(BUCKETS, BUCKET)?.metadata.deletionTimestamp).toBeUndefined();
     });
 
+    it("is private again if a restored index has it although its S3Bucket is gone", async () => {
+      const backup = new Map(world.index.buckets);
+      world.server.userDelete(BUCKETS, BUCKET);
+      await world.settle();
+      world.put(BUCKETS, { ...BUCKET, namespace: "other" }, { spec: { store: "main" } });
+      for (const [name, bucket] of backup) world.index.buckets.set(name, bucket);
+      await world.settle();
+      expect(recorded()).toEqual({ owner: "shop", cors: [], expiryDays: 3 });
+    });
+
+    it("is private once its store returns, if it was deleted without a store", async () => {
+      world.server.userDelete(STORES, STORE);
+      await world.settle();
+      world.server.userDelete(BUCKETS, BUCKET);
+      await world.settle();
+      expect(world.server.read(BUCKETS, BUCKET)).toBeUndefined();
+      putStore(allowed);
+      await world.settle();
+      expect(recorded()).toEqual({ owner: "shop", cors: [], expiryDays: 3 });
+    });
+
     it.each(["/js/", "js/*"])("loses a removed prefix although %s is refused", async (prefix) => {
       putBucket({ publicPrefixes: ["img/", prefix], expiryDays: 9 });
       await world.settle();
       expect(recorded()).toMatchObject({ publicPrefixes: ["img/"], expiryDays: 3 });
       expect(world.condition(BUCKETS, BUCKET, "Stalled")?.message).toContain("publicPrefixes[1]");
     });
+  });
+
+  it("records its versioning, and shows the state that the store applies", async () => {
+    const settle = async (spec: object) => {
+      world.put(BUCKETS, BUCKET, { spec: { store: "main", ...spec } });
+      await world.settle();
+      return world.server.read(BUCKETS, BUCKET)?.status?.versioning;
+    };
+    await applyAll();
+    expect(await settle({ noncurrentExpiryDays: 7 })).toBeUndefined();
+    expect(world.condition(BUCKETS, BUCKET, "Stalled")?.message).toContain("spec.versioning");
+    expect(await settle({ versioning: "Enabled", noncurrentExpiryDays: 7 })).toBe("Enabled");
+    expect(world.index.buckets.get("photos")?.settings.noncurrentExpiryDays).toBe(7);
+    expect(await settle({})).toBe("Enabled");
+    world.index.isDown = true;
+    expect(await settle({ quota: "1Gi" })).toBe("Enabled");
   });
 
   it("says when its usage was counted", async () => {
@@ -369,6 +410,18 @@ describe("a key", () => {
     await world.settle();
     expect([world.server.read(KEYS, KEY), world.index.keys.size]).toEqual([undefined, 0]);
   });
+
+  it.each([true, false])(
+    "records protectVersions only if it is true (%s)",
+    async (protectVersions) => {
+      await applyAll();
+      world.put(KEYS, KEY, { spec: { ...WRITER, protectVersions } });
+      await world.settle();
+      expect(JSON.stringify([...world.index.keys]).includes("protectVersions")).toBe(
+        protectVersions,
+      );
+    },
+  );
 
   it("repairs its edited Secret", async () => {
     await applyAll();

@@ -54,11 +54,15 @@ export class PlayedIndex implements AdminPort {
     if (this.isCutOff) return Promise.reject(new Error("timeout"));
     const index = this.isDown ? "Unavailable" : this.isInitialized ? "Ready" : "Empty";
     const { backups, scan } = this;
+    const publicBuckets = [...this.buckets]
+      .filter(([, { settings }]) => settings.publicPrefixes !== undefined)
+      .map(([name, { settings }]) => ({ name, owner: settings.owner }));
     return Promise.resolve({
       index,
       ...this.journaling,
       ...(backups && { backups }),
       ...(scan && { scan }),
+      ...(publicBuckets.length > 0 && { publicBuckets }),
     });
   }
 
@@ -86,7 +90,8 @@ export class PlayedIndex implements AdminPort {
     if (call.kind === "delete-key") this.keys.delete(call.id);
     if (call.kind !== "put-bucket") return;
     const id = this.buckets.get(call.name)?.id ?? `id-${this.calls.length}`;
-    this.buckets.set(call.name, { id, settings: call.settings });
+    const versioning = call.settings.versioning ?? this.buckets.get(call.name)?.versioning;
+    this.buckets.set(call.name, { id, settings: call.settings, ...(versioning && { versioning }) });
   }
 
   #answer<T>(value: T): Promise<T> {

@@ -118,12 +118,13 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
   { name: "stripes", minutes: 5, images: VOLUMES, about: CLAIMS },
   {
     name: "s3",
-    minutes: 9,
+    minutes: 10,
     images: BUCKETS,
     about: [
       "workloads/s3/main.ts",
       "controllers/s3",
       "config/optional/s3",
+      "docs/runbooks/deleted-s3-objects.md",
       "docs/runbooks/lost-s3-index.md",
     ],
     cluster: "own",
@@ -158,6 +159,12 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
   {
     name: "full-disks",
     minutes: 4,
+    images: VOLUMES,
+    about: [...CLAIMS, "config/optional/snapshots"],
+  },
+  {
+    name: "rebalance",
+    minutes: 7,
     images: VOLUMES,
     about: [...CLAIMS, "config/optional/snapshots"],
   },
@@ -357,6 +364,12 @@ const OTHERS: readonly E2eSuite[] = [
     images: CODE,
     about: [...OPERATOR, ...GRID, "config/optional/relay", "docs/guides/sites.md"],
     cluster: "own",
+  },
+  {
+    name: "velero",
+    minutes: 6,
+    images: VOLUMES,
+    about: ["hack/cluster/build/velero.ts", "docs/guides/snapshots.md"],
   },
   { name: "stock-kernel", minutes: 5.5, images: [], about: [DRIVER], cluster: "none" },
 ];
