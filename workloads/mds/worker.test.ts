@@ -218,7 +218,7 @@ it.each<readonly [string, RetiredCopy, string]>([
         { target: "a", address: "a:1", state: a, retiring: a === "Out", currentUntilEpoch: 2 },
         { target: "b", address: "b:1", state: b },
       ],
-      snapshots: [{ id: "monday", state: "Ready", layer: "layer", epoch: 2 }],
+      snapshots: [{ id: "monday", name: "monday", state: "Ready", layer: "layer", epoch: 2 }],
     },
   });
   const status = { conditions: [{ type: "Ready", status: "True" }] };

@@ -51,8 +51,8 @@ class OutdatedError extends PlatformError {
 }
 
 /**
- * A retired replica is kept because no current one can replace it. It is logged but not reported: the
- * volume's status already shows the outage, and a report would replace that of its client.
+ * A retired replica is kept because no current one can replace it. It is logged but not reported:
+ * the volume's status already shows the cause, and a report would replace that of its client.
  */
 class NoSurvivorError extends PlatformError {
   override readonly name = "NoSurvivorError";
@@ -222,8 +222,8 @@ export class Worker {
 
   /**
    * The repair of a volume if it is due. A repair that is due later requeues the volume. The client
-   * of a volume in use repairs it, but no client succeeds the writer of an immutable volume. If that
-   * writer leaves the work undone, the volume is sealed, and then repaired like any unused one.
+   * of a volume in use repairs it, but no client succeeds the writer of an immutable volume. If
+   * that writer leaves the work undone, the volume is sealed, and then repaired like an unused one.
    */
   #repairStep(map: RawstorMap): Step | undefined {
     const id = nameOf(map);

@@ -74,7 +74,7 @@ export class GroupBitmap {
   readonly #changed = new Set<number>();
   /**
    * Whether a stored sector of the bitmap was damaged. Its bits are then all set, so that a read
-   * consults the index pages of those groups instead of assuming that the layer holds nothing there.
+   * consults the index pages of those groups instead of taking them for empty.
    */
   readonly wasDamaged: boolean = false;
 

@@ -93,7 +93,7 @@ class Scan {
   readonly #context: SweeperContext;
   readonly #term: Term;
   readonly #startedMs: number;
-  /** The earliest clock of all gateways. Ages count until then, so one wrong clock expires nothing. */
+  /** Ages count until the earliest clock of all gateways, so one wrong clock expires nothing. */
   readonly #agreedMs: number;
   readonly #buckets = new Map<string, ScannedBucket>();
   readonly #usage = new Map<string, Usage>();

@@ -115,7 +115,7 @@ it.each([
 });
 
 it.each([
-  ["has stripes", { stripe: { index: 0, count: 2, chunkBytes: 4096, volumeBytes: 8192 } }],
+  ["has stripes", { stripe: { index: 0, count: 2, chunkBytes: 4096, volumeId: "first" } }],
   ["has lost both snapshots", { snapshots: [] }],
 ])("a promotion does not repeat the revert of a volume that %s", (_name, change) => {
   const ended = after(copying, { kind: "leave-out", holder, target: "a" }, reverted);
