@@ -14,6 +14,7 @@ import { DATABASE_POD, prepareDatabases } from "./support/database.ts";
 import { installDriver } from "./support/driver.ts";
 import { killProcess, onNode } from "./support/faults.ts";
 import { eventually, waitCondition, type Kube } from "./support/kube.ts";
+import { expectScheduledSnapshots } from "./support/snapshot-schedule.ts";
 import {
   fromSnapshot,
   moveClaim,
@@ -329,4 +330,9 @@ it("a claim is reverted to a snapshot from before its growth, and that is undone
   await eventually("the safety snapshot to go", MINUTES_3, async () =>
     (await countOf()) === 2 ? true : undefined,
   );
+}, 900_000);
+
+it("a schedule takes and prunes snapshots, which outlive their claim", async () => {
+  await world.kube.run("delete", "statefulsets,pvc,volumesnapshots", "--all", "--timeout=120s");
+  await expectScheduledSnapshots(world.kube);
 }, 900_000);
