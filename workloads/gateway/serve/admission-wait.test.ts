@@ -1,9 +1,13 @@
-import { expect, it } from "@jest/globals";
+import { afterAll, expect, it } from "@jest/globals";
 
 import { processIncoming } from "#workloads/platform/incoming/index.ts";
 
 import type { Admission } from "../access/guard.ts";
 import { AdmissionWait, SHED } from "./admission-wait.ts";
+
+// Later test files of the same worker share the limits of the process.
+const { bytesMax } = processIncoming.bodies;
+afterAll(() => processIncoming.resize(bytesMax));
 
 it("sheds bodies that wait for a slow issuer beyond the budget, and admits the others", async () => {
   processIncoming.resize(1_000);
