@@ -55,8 +55,8 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     id: "old-map-believed",
     breaks: "a copy that was left out is read again after a backup was restored",
     file: `${CLIENT}/takeover.ts`,
-    find: "if (newest === undefined || newest.epoch < membership.spec.epoch) return false;",
-    replace: "if (newest === undefined || newest.epoch > 0) return false;",
+    find: "if (record.epoch >= spec.epoch) return true;",
+    replace: "if (record.epoch >= spec.epoch) return false;",
     killers: [inSimulation("follows the targets when the map is an old backup's")],
   },
   {

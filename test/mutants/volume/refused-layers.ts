@@ -29,17 +29,17 @@ export const REFUSED_LAYER_MUTANTS: readonly Mutant[] = [
   {
     id: "refused-layer-lost-early",
     breaks: "a snapshot is given up although the copy that is away has it",
-    file: REFILL,
-    find: "return away.length > 0 &&",
-    replace: "return away.length > 1 &&",
+    file: LAYERS,
+    find: "targets.length > 0 &&",
+    replace: "targets.length > 1 &&",
     killers: [inSimulation("refused layers wait for the copy that is away")],
   },
   {
     id: "refused-layer-judged-by-later-map",
     breaks: "a snapshot is given up just as the copy that has it becomes current",
     file: LAYERS,
-    find: "mayReturn(listed, ",
-    replace: "mayReturn(this.spec, ",
+    find: "absentHolders(listed, ",
+    replace: "absentHolders(this.spec, ",
     killers: [
       inSimulation("refused layers are kept if their copy becomes current during a review"),
     ],
@@ -54,10 +54,10 @@ export const REFUSED_LAYER_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "refused-layer-blocks-rebuild",
-    breaks: "a new copy waits for ever for a snapshot that no copy has",
+    breaks: "a new copy waits for ever for a snapshot whose only holder is away",
     file: REFILL,
-    find: " && !away.some(({ target }) => lacks(target))",
-    replace: "",
-    killers: [inSimulation("refused layers are Lost if the other copy returns without them")],
+    find: "isRebuildWaiting: isShort &&",
+    replace: "isRebuildWaiting: isShort && away.length === 0 &&",
+    killers: [inSimulation("a rebuild needs refused layers from a copy that stays away")],
   },
 ];

@@ -2,8 +2,6 @@
 // consumer, its pod gets no node, the driver is never asked for the volume, and the scheduler only
 // reports too little free storage. This module therefore checks the claims of unschedulable pods,
 // and creates an Event for each claim that is too large for its class or whose class is invalid.
-import { createHash } from "node:crypto";
-
 import { errorMessage, type Logger } from "#api/base/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { CSI_DRIVER_NAME, csiParameters } from "#api/workload/rawstor/csi.ts";
@@ -11,6 +9,7 @@ import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 import { KubeError, type KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { missingRoom } from "./capacity.ts";
+import { warnOnClaim } from "./claim-events.ts";
 import { listTargets, type Claim } from "./kube-objects.ts";
 import { parsePolicy } from "./parameters.ts";
 import { bytesOf } from "./quantity.ts";
@@ -105,41 +104,12 @@ async function tell(kube: KubeClient, claim: Claim, now: Date): Promise<void> {
   const sizeBytes = bytesOf(resources?.requests?.storage ?? "");
   try {
     const message = missingRoom(parsePolicy(parameters), sizeBytes, targets);
-    if (message !== undefined) await record(kube, claim, { reason: "NoRoom", message }, now);
+    if (message !== undefined) await warnOnClaim(kube, claim, { reason: "NoRoom", message }, now);
   } catch (cause: unknown) {
     // A class with a bad parameter reports no capacity, so its pods wait in the same way.
     if (!(cause instanceof GrpcFailure)) throw cause;
     const message = `StorageClass ${storageClassName}: ${cause.message}`;
-    await record(kube, claim, { reason: REASONS.Invalid, message }, now);
-  }
-}
-
-async function record(
-  kube: KubeClient,
-  claim: Claim,
-  { reason, message }: { readonly reason: string; readonly message: string },
-  now: Date,
-): Promise<void> {
-  const { name, namespace, uid } = claim.metadata;
-  const digest = createHash("sha256").update(`${uid} ${message}`).digest("hex").slice(0, 16);
-  const body = {
-    apiVersion: "v1",
-    kind: "Event",
-    metadata: { name: `${name.slice(0, 200)}.${digest}`, namespace },
-    involvedObject: { apiVersion: "v1", kind: "PersistentVolumeClaim", name, namespace, uid },
-    type: "Warning",
-    reason,
-    message: message.slice(0, 1024),
-    count: 1,
-    firstTimestamp: now.toISOString(),
-    lastTimestamp: now.toISOString(),
-    source: { component: CSI_DRIVER_NAME },
-  };
-  try {
-    await kube({ method: "POST", path: `/api/v1/namespaces/${namespace}/events`, body });
-  } catch (cause: unknown) {
-    // A conflict means that the event exists. It is recreated once the API server drops it.
-    if (!(cause instanceof KubeError && cause.status === 409)) throw cause;
+    await warnOnClaim(kube, claim, { reason: REASONS.Invalid, message }, now);
   }
 }
 
