@@ -187,6 +187,14 @@ spec:
           sha256: 3b1f0c52a9d47e86b05c2f7d914a6e38c7d20f5b8a1e9463d07c5b2fa8e41d96
           parts: [media-invoice-bundle-0, media-invoice-bundle-1]
           methodTimeoutMs: 120000
+    - name: Thumbnail
+      allow: {}
+      description: Uses a native package; oaas build makes its image, and oaas deploy names it here.
+      code:
+        image:
+          reference: registry.example/media/thumbnail:1
+          sha256: 9c4e7a10d2b85f36c1e09a7d4b62f8e35a0c7d19b4e6f2a8035d1c7b9e4a6f20
+          methodTimeoutMs: 120000
   functions:
     - name: describe
       type: Logical
