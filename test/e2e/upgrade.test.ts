@@ -2,7 +2,7 @@
 // upgrades to this release with the commands of the guide, rolls back, and upgrades again.
 // If the former release has call format 2, some classes take it before the operator begins to
 // defer new formats. So formats 1 and 2 go through the upgrade and the rollback, and both
-// switch to the newest in the second upgrade.
+// switch to the newest in the second upgrade. Workflows of format 2 wait through all of it.
 // OAAS_UPGRADE_FROM names another commit to start from.
 import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
@@ -41,6 +41,7 @@ import { RetryingClient } from "./support/retrying-client.ts";
 import { openGuide } from "./support/runbook.ts";
 import { addTargets } from "./support/targets.ts";
 import { Traffic } from "./support/traffic.ts";
+import { PLEDGING_SOURCE, WaitingWorkflows } from "./support/waiting-workflows.ts";
 import { openWorld, type World } from "./support/world.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
@@ -73,6 +74,8 @@ let gateway: GatewayClient;
 let traffic: Traffic | undefined;
 /** Undefined if the former release has no durable methods. */
 let transfers: PendingTransfers | undefined;
+/** Undefined if the former release has no workflows, which came with call format 2. */
+let workflows: WaitingWorkflows | undefined;
 const clients = new Map<string, RetryingClient>();
 
 const say = (line: string): void => void process.stderr.write(`upgrade: ${line}\n`);
@@ -268,13 +271,15 @@ it("the former release is installed, filled and put under load", async () => {
     await addTargets(world.kube, [TARGET]);
     if (existsSync(pathInRelease(former.root, "api/workload/oaas/calls/durable.ts")))
       transfers = new PendingTransfers(world);
-    await transfers?.deploy("north");
+    if (canDefer) workflows = new WaitingWorkflows(world.gateway.url, "north.Account");
+    await transfers?.deploy(["north"], canDefer ? PLEDGING_SOURCE : undefined);
     if (canDefer) await deferFromNowOn();
     const sample = await readFile(join(former.root, "config/samples/quickstart.yaml"), "utf8");
     await world.kube.apply(substituteImages(sample, former.images));
-    await transfers?.deploy("south", "east");
+    await transfers?.deploy(["south", "east"]);
     await settled(former.images);
     await transfers?.begin();
+    await workflows?.begin();
 
     await withTarget(async (client) => {
       await client.allocate(OST_OBJECT, 1 << 20);
@@ -319,6 +324,7 @@ it("this release goes over it by the commands of the guide, and defers new forma
     await upgrade([DEFER]);
     await served("upgraded");
     await transfers?.begin();
+    await workflows?.begin();
     await hasCallFormat(EARLY, canDefer ? SECOND_CALL_FORMAT : FIRST_CALL_FORMAT);
     await hasCallFormat(DEFERRED, FIRST_CALL_FORMAT);
     await hasEverything();
@@ -326,11 +332,12 @@ it("this release goes over it by the commands of the guide, and defers new forma
   });
 });
 
-it("the former release comes back", async () => {
+it("the former release comes back, and resumes the workflows of both releases", async () => {
   await orLogs(cluster, async () => {
     await installFormer(canDefer ? [DEFER] : []);
     await settled(former.images);
     await served("rolled back");
+    await workflows?.finishHalf();
   });
 });
 
@@ -341,7 +348,9 @@ it("a second upgrade takes the new formats, and the pending calls of both releas
     await hasCallFormat(["north.Account", ...DEFERRED], CALL_FORMAT);
     await served("new formats");
     await transfers?.begin();
+    await workflows?.begin();
     await transfers?.finish();
+    await workflows?.finish();
   });
 });
 

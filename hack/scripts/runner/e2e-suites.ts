@@ -95,7 +95,7 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
   // A change to a stored format also selects this suite.
   {
     name: "upgrade",
-    minutes: 12,
+    minutes: 18,
     images: [...FUNCTIONS, ...CODE, ...TARGETS],
     about: ["config/operators", "docs/guides/upgrade.md"],
     cluster: "own",
@@ -118,7 +118,7 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
   { name: "stripes", minutes: 5, images: VOLUMES, about: CLAIMS },
   {
     name: "s3",
-    minutes: 10,
+    minutes: 14,
     images: BUCKETS,
     about: [
       "workloads/s3/main.ts",
@@ -152,7 +152,7 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
   },
   {
     name: "snapshots",
-    minutes: 6,
+    minutes: 9,
     images: VOLUMES,
     about: [...CLAIMS, "config/optional/snapshots"],
   },

@@ -77,19 +77,19 @@ export interface BankPackage {
   /** Default: 3 for Raft, and 1 for Basic. */
   readonly replicas?: number;
   readonly durableCalls?: "Hold";
+  /** Default: {@link ACCOUNT_SOURCE}. */
+  readonly source?: string | undefined;
 }
 
 /** The manifest of a package with the class Account. */
 export function bankPackage(bank: BankPackage): string {
-  const { name, provider, shardType, partitions, durableCalls } = bank;
+  const { name, provider, shardType, partitions, durableCalls, source = ACCOUNT_SOURCE } = bank;
   const env = Object.entries(provider).map(([name, value]) => ({ name, value }));
   const replicas = bank.replicas ?? (shardType === "Raft" ? 3 : 1);
   const data = { shardType, partitions, replicas, deletionPolicy: "Delete" };
   const spec = {
     durableCalls,
-    classes: [
-      { name: "Account", storage: { size: "128Mi" }, code: { source: ACCOUNT_SOURCE, env } },
-    ],
+    classes: [{ name: "Account", storage: { size: "128Mi" }, code: { source, env } }],
     deployments: [{ name: "account", class: "Account", ...data }],
   };
   const metadata = { name };

@@ -29,8 +29,8 @@ export class PendingTransfers {
     this.#world = world;
   }
 
-  /** Applies these packages. {@link begin} needs all three. */
-  async deploy(...names: readonly (keyof typeof PACKAGES)[]): Promise<void> {
+  /** Applies these packages, by default with the bank's source. {@link begin} needs all three. */
+  async deploy(names: readonly (keyof typeof PACKAGES)[], source?: string): Promise<void> {
     const provider = (this.#variables ??= await this.#provider.listen(0, hostAddress(this.#world)));
     this.#provider.afterCharge = (key) => {
       if ((this.#provider.charges.get(key)?.cents ?? 0) < 0)
@@ -39,7 +39,7 @@ export class PendingTransfers {
     for (const name of names) {
       const { shardType, replicas } = PACKAGES[name];
       await this.#world.kube.apply(
-        bankPackage({ name, shardType, replicas, provider, partitions: 1 }),
+        bankPackage({ name, shardType, replicas, provider, partitions: 1, source }),
       );
     }
   }
