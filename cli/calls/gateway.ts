@@ -325,7 +325,8 @@ function adviceOn(
     return `send a valid token or API key with --token-file or ${TOKEN_ENV}`;
   }
   if (code === "ACCESS_DENIED") {
-    return "use a caller that the class admits, or change its rules or the function's access";
+    const rules = "the class's rules or the function's access";
+    return `call as an admitted caller with --token-file or ${TOKEN_ENV}, or change ${rules}`;
   }
   if (code === "ISSUER_UNAVAILABLE") return "try again later, or check: kubectl get issuers";
   if (code === "RULES_PENDING") return "the rules are being rolled out; try again";

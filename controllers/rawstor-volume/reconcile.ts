@@ -24,6 +24,7 @@ import { withPassphraseStatus } from "./passphrase-status.ts";
 import { permissions } from "./permissions.ts";
 import { PERSISTENT_VOLUMES } from "./persistent-volumes.ts";
 import { exportNamespaceOf } from "./plan/export.ts";
+import { moveEvents } from "./plan/moves/plan.ts";
 import type { Observed, VolumeCall, VolumeDefaults, VolumePlan } from "./plan/plan.ts";
 import { planSource } from "./plan/source.ts";
 import { planVolume } from "./plan/stripes.ts";
@@ -93,6 +94,7 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
     act: async (calls, at, signal) => {
       for (const call of calls) await at.change(call, signal);
     },
+    events: (_observed, next, { kind }) => (kind === "applied" ? moveEvents(next) : []),
     computeStatus: (observed, next) => {
       const ofData = withSnapshotStatus(observed, computeVolumeStatus(observed, next));
       return withPassphraseStatus(

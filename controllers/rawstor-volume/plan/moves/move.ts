@@ -57,10 +57,9 @@ export function planMove(wish: Wish, all: readonly Place[]): Move {
   const [to] = found.kind === "placed" ? found.places : [];
   if (to === undefined) {
     const isShort = found.kind === "short" && candidates.length > 0;
-    return {
-      kind: "blocked",
-      message: isShort ? found.message : "every target that it may use has a copy",
-    };
+    const held = holders.filter(allows).map(({ target }) => `${target} has a copy already`);
+    const full = ["there is no other target that it may use", ...held].join("; ");
+    return { kind: "blocked", message: isShort ? found.message : full };
   }
   const copy = { target: to.target, address: to.address ?? "" };
   return { kind: "begins", change: { kind: "add", copy, move: { from, reason } } };

@@ -6,6 +6,7 @@ import type { CopyMove, MoveReason, VolumeMove } from "#api/rawstor/v1alpha1/ind
 import { isReverting } from "#api/workload/rawstor/volume/revert-state.ts";
 import { stripeIdOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import { present } from "#controllers/objects/index.ts";
+import type { EventDraft } from "#controllers/runtime/index.ts";
 
 import type { Copies } from "../copies-plan.ts";
 import type { Place } from "../placement.ts";
@@ -76,6 +77,13 @@ export function withMoves(
       dueInMs: dues.length === 0 ? undefined : Math.min(...dues),
     }),
   };
+}
+
+/** The Event of a move that the plan begins. Status shows a move only while it runs. */
+export function moveEvents({ calls, move }: VolumePlan): readonly EventDraft[] {
+  const begins = calls.some((call) => call.kind === "change-map" && "move" in call.change);
+  if (!begins || move === undefined) return [];
+  return [{ type: "Normal", reason: "MovingCopy", action: "Move", message: move.message }];
 }
 
 /** The maps of all stripes; none unless the volume owns them all and is to stay. */

@@ -3,6 +3,7 @@ import { afterEach, describe, expect, it } from "@jest/globals";
 
 import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";
+import { KINDS } from "#controllers/runtime/index.ts";
 
 import { CopiesWorld, GIB, isDone, type CopiesOptions } from "./world.ts";
 
@@ -79,6 +80,8 @@ describe("the annotation", () => {
     expect(status()?.move?.summary).toBe("Request: a-old to c-tight");
     await world.run(120);
     expect([places(), status()?.move?.summary]).toEqual([["b-old", "c-tight"], "Request: done"]);
+    const events = world.server.readAll(KINDS.Event).filter((one) => one.reason === "MovingCopy");
+    expect(events).toMatchObject([{ note: expect.stringContaining("a-old moves to c-tight") }]);
   });
 
   it.each([
@@ -86,7 +89,7 @@ describe("the annotation", () => {
     ["", "invalid", "use FROM or FROM:TO"],
     ["a-old:a-old", "invalid", "two different"],
     ["a-old:b-new:b-old", "invalid", "use FROM or FROM:TO"],
-    ["a-old:b-old", "blocked", "has a copy"],
+    ["a-old:b-old", "blocked", "b-old has a copy already"],
     ["a-old:b-new", "blocked", "b-new shares its host with the copy on b-old"],
     ["b-new", "done", "no copy is on b-new"],
   ])("%p moves nothing, and is reported as %s", async (value, state, text) => {
