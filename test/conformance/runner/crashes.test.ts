@@ -36,6 +36,7 @@ export default class Bad extends OaaSObject {
   @method(long) async wait(ms) { console.error("waiting"); await pause(ms); }
   @method(short) async hurry() { console.error("waiting"); await pause(500); await pause(10); }
   @method(short) overrun(ms) { this.compute(ms); }
+  @method(long) search(ms) { let count = 0; for (const end = Date.now() + ms; Date.now() < end; ) count += /^(?:a+)+$/.test("a".repeat(22) + "!") + [..."ab ".repeat(1e4).matchAll(/(?:a|b)*? /g)].length % 1e4; return count; }
   @method(long) pid() { return process.pid; }
 }
 if (process.env.IS_BROKEN) setTimeout(function check() {
@@ -185,6 +186,16 @@ it(
     const pid = await call("pid");
     const answers = [call("hurry"), call("compute", { argument: 3_000, timeoutMs: 500 })];
     expect(await Promise.all(answers)).toMatchObject(["null", { code: "DEADLINE_EXCEEDED" }]);
+    expect(await call("pid")).toBe(pid);
+  },
+  TEST_MS,
+);
+
+it(
+  "survives samples that interrupt a regular expression, and leaves its results right",
+  async () => {
+    const pid = await call("pid");
+    expect(await call("search", { argument: 5_000 })).toBe("0");
     expect(await call("pid")).toBe(pid);
   },
   TEST_MS,

@@ -11,8 +11,8 @@ import type { Usage } from "./culprits.ts";
 export interface Origin extends Usage, Pick<Invocation, "function" | "object"> {
   /** Cleared when the call has its answer. */
   open: { readonly call: Invocation; readonly context: ServerContext } | undefined;
-  /** FILE:LINE at which a sample has last found the call. */
-  line: string | undefined;
+  /** The stacks at which samples have last found the call, the newest first. */
+  stacks: readonly Error[];
 }
 
 /** The call that has started the running code. It stays set after that call has returned. */

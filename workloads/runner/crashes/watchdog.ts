@@ -1,8 +1,9 @@
 // Ends a process whose code blocks, exits or exhausts memory, and tells each caller whether its
 // call was the cause. JavaScript cannot stop one function safely, so the whole process is replaced.
 //
-// A sample interrupts arbitrary code, even Node's own. It therefore does no I/O, unless the
-// interrupted code will never continue. Source: docs/design/bad-calls.md.
+// A sample interrupts arbitrary code, even Node's own. Unless that code will never continue, it
+// therefore does no I/O and runs no regular expression, which reading the text of a stack would.
+// Source: docs/design/bad-calls.md.
 import { url as debuggerUrl } from "node:inspector";
 import { getCallSites } from "node:util";
 import { getHeapStatistics } from "node:v8";
@@ -30,6 +31,8 @@ const LINGER_MS = 100;
 const FAIR_SHARE = 3 / 4;
 /** Enough to reach the author's frame from deep inside a library. */
 const FRAMES_MAX = 100;
+/** A call keeps the stacks of this many samples, because some have no frame of the author's. */
+const STACKS_MAX = 16;
 /** The frames of an interrupt itself: its expression, its callback, `sample` and `isIdle`. */
 const OWN_FRAMES = 4;
 
@@ -80,7 +83,7 @@ class Watchdog implements CallWatcher {
     this.#beat();
     setInterval(() => this.#beat(), BEAT_MS).unref();
     process.on("exit", () => {
-      const [culprit, line] = [origins.getStore(), runningLine()];
+      const [culprit, line] = [origins.getStore(), sourceOf([currentStack()])];
       // Otherwise the platform itself exits, after a signal.
       if ((culprit ?? line) !== undefined) this.#answer({ cause: "exited", culprit }, line);
     });
@@ -93,7 +96,7 @@ class Watchdog implements CallWatcher {
       function: call.function,
       object: call.object,
       open: { call, context },
-      line: undefined,
+      stacks: [],
       startBytes: this.#usedBytes,
       grownBytes: 0,
     };
@@ -129,14 +132,15 @@ class Watchdog implements CallWatcher {
       dueAtMs: running?.open && dueAtMsOf(running.open),
     });
     const isNotable = running !== undefined && this.#culprits.isNotable(running);
-    if (isNotable) running.line = runningLine() ?? running.line;
+    if (isNotable) running.stacks = [currentStack(), ...running.stacks].slice(0, STACKS_MAX);
     if (verdict?.cause === "blocked") {
-      if (debuggerUrl() === undefined) this.#end(verdict, running?.line ?? runningLine());
+      if (debuggerUrl() === undefined)
+        this.#end(verdict, [currentStack(), ...(running?.stacks ?? [])]);
     } else if (verdict !== undefined) {
       // Outside a call, the interrupted code may be the server's, halfway through a frame.
-      if (running !== undefined || isIdle()) this.#end(verdict, verdict.culprit?.line);
+      if (running !== undefined || isIdle()) this.#end(verdict, verdict.culprit?.stacks ?? []);
     }
-    return isNotable ? { ...fieldsOf(running), line: running.line } : undefined;
+    return isNotable ? fieldsOf(running) : undefined;
   }
 
   get #usedBytes(): number {
@@ -167,9 +171,9 @@ class Watchdog implements CallWatcher {
   }
 
   /** Never returns. The other thread kills the process, because an exit would run more code. */
-  #end(verdict: Verdict<Origin>, line: string | undefined): void {
+  #end(verdict: Verdict<Origin>, stacks: readonly Error[]): void {
     try {
-      this.#answer(verdict, line);
+      this.#answer(verdict, sourceOf(stacks));
     } finally {
       Atomics.store(this.#cells.isOver, 0, 1);
       Atomics.wait(this.#cells.isOver, 0, 1);
@@ -215,16 +219,16 @@ function bounded(durationMs: number): number {
   return Math.min(durationMs, 2 ** 31 - 1);
 }
 
-/** FILE:LINE of the innermost frame of the author's code on the current stack. */
-function runningLine(): string | undefined {
+/** Records the current stack. V8 makes its text only when that is read. */
+function currentStack(): Error {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = FRAMES_MAX;
   const site = new Error("the current stack");
   Error.stackTraceLimit = stackTraceLimit;
-  return sourceOf([site]);
+  return site;
 }
 
 /** Whether the current interrupt has found the main thread waiting for events. */
 function isIdle(): boolean {
-  return getCallSites().length <= OWN_FRAMES;
+  return getCallSites({ sourceMap: false }).length <= OWN_FRAMES;
 }
