@@ -68,6 +68,19 @@ export function privateAcl({ settings }: Bucket): Answer {
   ]);
 }
 
+/** GetBucketPolicy: the public prefixes, because tools take a bucket without one for private. */
+export function publicPolicy({ name, settings: { publicPrefixes = [] } }: Bucket): Answer {
+  if (publicPrefixes.length === 0) {
+    throw new S3Error("NoSuchBucketPolicy", "The S3Bucket has no publicPrefixes.");
+  }
+  // A policy writes these characters as variables where they stand for themselves.
+  const literal = (text: string): string => text.replace(/[*?$]/g, (one) => `\${${one}}`);
+  const Resource = publicPrefixes.map((prefix) => `arn:aws:s3:::${name}/${literal(prefix)}*`);
+  const Statement = [{ Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource }];
+  const body = JSON.stringify({ Version: "2012-10-17", Statement });
+  return { status: 200, headers: { "content-type": "application/json" }, body };
+}
+
 /** GetBucketCors: the rules of the S3Bucket. */
 export function corsRules({ settings }: Bucket): Answer {
   if (settings.cors.length === 0) {

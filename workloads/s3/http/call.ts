@@ -38,7 +38,7 @@ export interface Call {
   readonly reserve: (bytes: number) => Promise<void>;
 }
 
-/** A response. A body that is a string is an XML document. */
+/** A response. A body that is a string is an XML document, unless `headers` say otherwise. */
 export interface Answer {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;

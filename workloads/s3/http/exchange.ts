@@ -148,7 +148,7 @@ export class Exchange implements Client {
 
   #writeHead({ status, headers, body }: Answer, bytes: number | undefined): void {
     const all = { ...this.#common, ...headers };
-    if (typeof body === "string") all["content-type"] = "application/xml";
+    if (typeof body === "string") all["content-type"] ??= "application/xml";
     // @NOTE node:http re-encodes a Content-Disposition that follows Content-Length.
     if (bytes !== undefined) all["content-length"] = String(bytes);
     this.#response.writeHead(status, all);

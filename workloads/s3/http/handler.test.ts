@@ -294,3 +294,15 @@ it("does not commit an upload whose client gave up while it waited for the disks
   });
   expect(await codeOf(fetch(urlOf("GET", "/own/lock")))).toBe("NoSuchKey");
 });
+
+it("shows the public prefixes as the policy of a bucket", async () => {
+  const { Policy = "" } = await s3.getBucketPolicy({ Bucket: "readable" });
+  const Resource = ["arn:aws:s3:::readable/public/*"];
+  expect(JSON.parse(Policy)).toMatchObject({
+    Statement: [{ Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource }],
+  });
+  await store.admin.putBucket("readable", { owner: "team", cors: [] });
+  await expect(s3.getBucketPolicy({ Bucket: "readable" })).rejects.toMatchObject({
+    name: "NoSuchBucketPolicy",
+  });
+});

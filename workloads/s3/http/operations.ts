@@ -5,7 +5,7 @@ import { renderTextDocument, type Operation } from "#workloads/core/s3/protocol/
 
 import type { Bucket } from "../store/object-store.ts";
 import { grantedBucket } from "./access.ts";
-import { corsRules, createBucket, listBuckets, privateAcl } from "./buckets.ts";
+import { corsRules, createBucket, listBuckets, privateAcl, publicPolicy } from "./buckets.ts";
 import { S3Error, type Answer, type Call } from "./call.ts";
 import { lifecycleRules } from "./lifecycle.ts";
 import { listObjects, listObjectsV2, listParts, listUploads, listVersions } from "./listings.ts";
@@ -42,9 +42,7 @@ const IN_BUCKET: Readonly<Record<Exclude<SignedInHead, "ListBuckets" | "CreateBu
   GetBucketVersioning: (_call, bucket) => versioningAnswer(bucket),
   PutBucketVersioning: confirmVersioning,
   GetBucketAcl: (_call, bucket) => privateAcl(bucket),
-  GetBucketPolicy: () => {
-    throw new S3Error("NoSuchBucketPolicy", "The bucket has no policy.");
-  },
+  GetBucketPolicy: (_call, bucket) => publicPolicy(bucket),
   GetBucketTagging: () => tagsAnswer(),
   GetBucketLifecycleConfiguration: (_call, bucket) => lifecycleRules(bucket),
   GetBucketCors: (_call, bucket) => corsRules(bucket),

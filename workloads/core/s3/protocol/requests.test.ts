@@ -89,6 +89,17 @@ describe("a request", () => {
   });
 
   it.each([
+    ["policy", "publicPrefixes"],
+    ["lifecycle", "noncurrentExpiryDays"],
+  ])("a write of the %s names the field %s", (name, field) => {
+    const query = new Map([[name, ""]]);
+    const head = { method: "PUT", rawPath: "/abc", path: "/abc", query, headers: mapOf({}) };
+    expect(parseOperation(head, { bucket: "abc", key: "" })).toMatchObject({
+      message: expect.stringContaining(`${field} of the S3Bucket`),
+    });
+  });
+
+  it.each([
     ["abc/a+b", "a b"],
     ["/abc/a%20b", "a b"],
     ["abc/a%2Bb", "a+b"],

@@ -79,6 +79,13 @@ export function isPlainRead({ method, query }: RequestHead, { key }: Address): b
   );
 }
 
+/** The fields of S3Bucket that replace writes with these parameters. */
+const SETTINGS: ReadonlyMap<string, string> = new Map([
+  ["policy", "publicPrefixes"],
+  ["lifecycle", "expiryDays or noncurrentExpiryDays"],
+  ["cors", "cors"],
+]);
+
 /**
  * The operation, or NotImplemented. Parameters that begin with `x-` choose no operation: they sign
  * the request, stand for headers, or are for logs. A refusal names the parameters that the closest
@@ -100,7 +107,9 @@ export function parseOperation(head: RequestHead, address: Address): Operation |
     const unknown = closest?.unknown ?? names;
     const noun = unknown.length === 1 ? "parameter" : "parameters";
     const parameters = unknown.length === 0 ? "" : ` with the ${noun} ${unknown.join(", ")}`;
-    return refuse("NotImplemented", `${shape}${parameters} is not implemented.`);
+    const fields = SETTINGS.get(unknown.join());
+    const instead = fields === undefined ? "" : ` Set ${fields} of the S3Bucket instead.`;
+    return refuse("NotImplemented", `${shape}${parameters} is not implemented.${instead}`);
   }
   return closest.operation;
 }
