@@ -114,7 +114,7 @@ describe("a file system", () => {
       await expand(path, 128);
       expect(await mibOf(path)).toBeGreaterThan(100);
     } else {
-      await expect(expand(path, 128)).rejects.toThrow("started again");
+      await expect(expand(path, 128)).rejects.toThrow("start them again");
     }
   });
 

@@ -72,7 +72,7 @@ export async function growMounted(
   if (!growsMounted(type)) {
     throw notNow(
       "this node does not let containers grow a mounted ext4 (CAP_SYS_RESOURCE): " +
-        "it grows when the pods that use the volume are started again",
+        "stop the pods that use the volume, and start them again once it is detached",
     );
   }
   if (type === "xfs") await run("xfs_growfs", [mountPoint]);

@@ -145,7 +145,8 @@ it(
     expect(String(await bed.read("d/again"))).toBe("newer");
     await expect(bed.read("d/unwanted")).rejects.toMatchObject(failure("NoSuchKey"));
 
-    expect(await shell.runBlock("Versions[]", { KEY: "d/again" })).toContain("d/again\tnull\t");
+    const overwritten = await shell.runBlock("group_by", { PREFIX: "d/", SINCE: mistake.since });
+    expect(overwritten).toBe("d/again\tnull");
     await shell.runBlock("copy-object", { KEY: "d/again", VERSION: "null" });
     for (const key of keys) expect(String(await bed.read(key))).toBe(key);
   },
