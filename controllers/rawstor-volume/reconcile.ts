@@ -3,7 +3,8 @@ import type { Node, PersistentVolume, Pod } from "kubernetes-types/core/v1.js";
 
 import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS } from "#api/meta/index.ts";
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { defineController, KINDS, watch, type AnyController } from "#controllers/runtime/index.ts";
+import type { AnyController, EventDraft } from "#controllers/runtime/index.ts";
+import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
 import { exportChildren, exportPodWatch, withExport } from "./export-objects.ts";
 import { withExportStatus } from "./export-status.ts";
@@ -24,7 +25,7 @@ import { withPassphraseStatus } from "./passphrase-status.ts";
 import { permissions } from "./permissions.ts";
 import { PERSISTENT_VOLUMES } from "./persistent-volumes.ts";
 import { exportNamespaceOf } from "./plan/export.ts";
-import { moveEvents } from "./plan/moves/plan.ts";
+import { begunMoveOf } from "./plan/moves/plan.ts";
 import type { Observed, VolumeCall, VolumeDefaults, VolumePlan } from "./plan/plan.ts";
 import { planSource } from "./plan/source.ts";
 import { planVolume } from "./plan/stripes.ts";
@@ -43,6 +44,12 @@ const FINALIZE_TIMEOUT_MS = 10 * 60 * 1000;
 
 /** Polling interval of a volume that waits for a target with room. */
 const LOOK_AGAIN_MS = 30_000;
+
+/** Status shows a move only while it runs, so an Event records its start. */
+function moveEvents(plan: VolumePlan): readonly EventDraft[] {
+  const { message } = begunMoveOf(plan) ?? {};
+  return message === undefined ? [] : [{ type: "Normal", reason: "MovingCopy", message }];
+}
 
 /** The controller of RawstorVolume. `port` changes maps. */
 export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePort): AnyController {

@@ -6,7 +6,6 @@ import type { CopyMove, MoveReason, VolumeMove } from "#api/rawstor/v1alpha1/ind
 import { isReverting } from "#api/workload/rawstor/volume/revert-state.ts";
 import { stripeIdOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import { present } from "#controllers/objects/index.ts";
-import type { EventDraft } from "#controllers/runtime/index.ts";
 
 import type { Copies } from "../copies-plan.ts";
 import type { Place } from "../placement.ts";
@@ -79,11 +78,10 @@ export function withMoves(
   };
 }
 
-/** The Event of a move that the plan begins. Status shows a move only while it runs. */
-export function moveEvents({ calls, move }: VolumePlan): readonly EventDraft[] {
+/** The move that the plan begins; undefined if it begins none. */
+export function begunMoveOf({ calls, move }: VolumePlan): VolumeMove | undefined {
   const begins = calls.some((call) => call.kind === "change-map" && "move" in call.change);
-  if (!begins || move === undefined) return [];
-  return [{ type: "Normal", reason: "MovingCopy", action: "Move", message: move.message }];
+  return begins ? move : undefined;
 }
 
 /** The maps of all stripes; none unless the volume owns them all and is to stay. */
