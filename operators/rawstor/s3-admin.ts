@@ -114,7 +114,10 @@ export class HttpsAdminPort implements AdminPort {
     if (status >= 200 && status < 300) return text;
     const isItem = [bucketPath(""), keyPath("")].some((start) => sent.path.startsWith(start));
     if (status === 404 && sent.method === "GET" && isItem) return undefined;
-    throw new S3AdminError(`${what}: HTTP ${status}: ${text.trim()}`);
+    // The operator sends only valid bodies, so a gateway that refuses one lacks a newer field.
+    const isOlder = status === 400 && text.includes("invalid or unknown");
+    const advice = isOlder ? "; this waits until the gateways of the store are upgraded" : "";
+    throw new S3AdminError(`${what}: HTTP ${status}: ${text.trim()}${advice}`);
   }
 
   async #exchange(store: string, sent: AdminRequest, signal: AbortSignal): Promise<TextResponse> {

@@ -50,7 +50,7 @@ export function assertReaches(caller: Caller, map: RawstorMap | undefined): void
   if (caller.reach === "export") {
     const account = map?.spec.export?.account;
     if (account !== undefined && caller.user === userOf(account)) return;
-    throw notAdmitted(`${caller.user} is not admitted (--admit)`);
+    throw notAdmitted(`${caller.user} is not admitted (--admit, --admit-own-namespace)`);
   }
   const { user, namespace } = caller;
   const home = map?.spec.volume?.namespace ?? map?.metadata.annotations?.[ANNOTATIONS.adoptableBy];

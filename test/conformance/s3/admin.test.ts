@@ -98,6 +98,14 @@ it("the operator asks an unready gateway at its address, and checks its identity
   await expect(operatorAt(port, OPERATOR).gateway(HOST, signal, port)).rejects.toThrow("is not");
 });
 
+it("the operator says that a setting which the gateway does not know waits for its upgrade", async () => {
+  const settings = { owner: "team", cors: [], ofNextRelease: true };
+  const call = { kind: "put-bucket", store: "test", name: "photos", settings } as const;
+  await expect(operatorAt(admin.port).call(call, signal)).rejects.toThrow(
+    /ofNextRelease.*waits until the gateways of the store are upgraded/,
+  );
+});
+
 it("the operator connects again if the Service leads to a lost node", async () => {
   let connections = 0;
   const service = createServer((socket) => {
