@@ -288,6 +288,14 @@ describe("a bucket", () => {
       expect(world.server.read(BUCKETS, BUCKET)?.metadata.deletionTimestamp).toBeUndefined();
     });
 
+    it("takes its other settings while the store forbids them", async () => {
+      putStore({ allowPublicReads: false });
+      putBucket({ publicPrefixes, expiryDays: 90 });
+      await world.settle();
+      expect(recorded()).toEqual({ owner: "shop", cors: [], expiryDays: 90 });
+      expect(world.condition(BUCKETS, BUCKET, "Stalled")?.message).toContain("allowPublicReads");
+    });
+
     it("is private again if a restored index has it although its S3Bucket is gone", async () => {
       const backup = new Map(world.index.buckets);
       world.server.userDelete(BUCKETS, BUCKET);

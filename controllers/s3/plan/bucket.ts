@@ -43,7 +43,10 @@ export function planBucket(observed: ObservedBucket): BucketPlan {
   };
   if (recorded.kind === "unknown") return held(forbidden ?? recorded);
   const [{ name }, { store }] = [bucket.metadata, bucket.spec];
-  const settings = settingsOf(bucket);
+  // Forbidden prefixes must not hold back the other settings, such as a longer expiry.
+  const denied = publicTrouble(observed);
+  const { publicPrefixes: _, ...unpublished } = settingsOf(bucket);
+  const settings: S3BucketSettings = denied === undefined ? settingsOf(bucket) : unpublished;
   const own = recorded.value;
   if (deletions.some(({ id }) => id === own?.id)) {
     const message = `an earlier bucket ${name} is being deleted`;
@@ -53,14 +56,15 @@ export function planBucket(observed: ObservedBucket): BucketPlan {
     const message = `another namespace owns the bucket ${name} of ${store}; use another name`;
     return held(forbidden ?? { reason: REASONS.NameConflict, message });
   }
-  const denied = forbidden ?? publicTrouble(observed);
-  if (denied !== undefined) return { ...held(denied, own), calls: unpublish(bucket, own, []) };
+  if (forbidden !== undefined)
+    return { ...held(forbidden, own), calls: unpublish(bucket, own, []) };
   const halt = refusalOf(bucket);
   if (halt !== undefined) {
     return { halt, own, calls: unpublish(bucket, own, settings.publicPrefixes ?? []) };
   }
   const put: S3Call = { kind: "put-bucket", store, name, settings };
-  return { halt: undefined, own, calls: isSameJson(settings, own?.settings) ? [] : [put] };
+  const calls = isSameJson(settings, own?.settings) ? [] : [put];
+  return denied === undefined ? { halt: undefined, own, calls } : { ...held(denied, own), calls };
 }
 
 /**
