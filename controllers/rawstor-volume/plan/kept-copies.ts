@@ -5,8 +5,8 @@ import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts"
 import { domainOf, type Place } from "./placement.ts";
 
 /**
- * The copies that count towards the policy, best first. A second copy in a failure domain comes
- * last, and does not count at all if it is only there until the first has replaced it.
+ * The copies that count towards the policy, best first: one in each failure domain. A domain has a
+ * second one during a move, or when a lost target returns beside its replacement.
  */
 export function keptCopies(
   spec: RawstorMapSpec,
@@ -20,22 +20,18 @@ export function keptCopies(
     return { copy, domain: domainOfCopy(spec, copy, places), merits };
   });
   ranked.sort((a, b) => b.merits.map((one, at) => one - (a.merits[at] ?? 0)).find(Boolean) ?? 0);
-  const first = ranked.filter((one) => ranked.find(({ domain }) => domain === one.domain) === one);
-  // An older operator adds a local copy without recording the move.
-  const second =
-    spec.policy.locality === "Preferred" ? [] : ranked.filter((one) => !first.includes(one));
-  return [...first, ...second]
-    .map(({ copy }) => copy)
-    .filter((copy) => !isDoubled(spec, copy, candidates, places));
+  return ranked
+    .filter((one) => ranked.find(({ domain }) => domain === one.domain) === one)
+    .map(({ copy }) => copy);
 }
 
-/** The number of these copies. Both ends of a move within one failure domain count as one. */
+/** The number of failure domains that these copies are in. */
 export function spreadCount(
   spec: RawstorMapSpec,
   copies: readonly MapCopy[],
   places: readonly Place[],
 ): number {
-  return copies.filter((copy) => !isDoubled(spec, copy, copies, places)).length;
+  return new Set(copies.map((copy) => domainOfCopy(spec, copy, places))).size;
 }
 
 /** Whether the target of the copy exists and is Ready. */
@@ -43,18 +39,6 @@ export function isUp(copy: MapCopy, places: readonly Place[]): boolean {
   return places.some(
     ({ target, downSinceMs }) => target === copy.target && downSinceMs === undefined,
   );
-}
-
-/** Whether one of `others` replaces the copy within its failure domain. */
-function isDoubled(
-  spec: RawstorMapSpec,
-  copy: MapCopy,
-  others: readonly MapCopy[],
-  places: readonly Place[],
-): boolean {
-  const next = others.find(({ move }) => move?.from === copy.target);
-  if (next === undefined) return false;
-  return domainOfCopy(spec, next, places) === domainOfCopy(spec, copy, places);
 }
 
 function domainOfCopy(spec: RawstorMapSpec, copy: MapCopy, places: readonly Place[]): string {

@@ -51,7 +51,8 @@ const REBUILD_ATTEMPTS = 3;
 
 /**
  * Opens a volume: acquires its lease, fences the previous client and resyncs the replicas. Throws
- * {@link RawstorError}, and then tries to give the lease back.
+ * {@link RawstorError}, and then tries to give the lease back. If the map service fails until the
+ * deadline, it throws that service's last error.
  */
 export async function openRedundantVolume(
   options: RedundantVolumeOptions,

@@ -146,6 +146,21 @@ it.each([
   expect(spec && isDone(spec)).toBe(true);
 });
 
+it("two copies on one host count as one, so the copy of another host is not given up", async () => {
+  await start();
+  world.addDisk("a-new", 20);
+  const [map] = world.mapsOf("v");
+  const copies = [...(map?.spec.copies ?? []), { target: "a-new", address: "a", state: "Current" }];
+  setDown("b-old", true);
+  await world.run(400);
+  const key = { namespace: "", name: map?.metadata.name ?? "" };
+  world.server.userPatch(RAWSTOR_MAP, key, { spec: { copies } });
+  await world.run(60);
+  expect(places()).toEqual(["a-new", "a-old", "b-old"]);
+  expect(status()?.redundancy).toMatchObject({ whole: 0, degraded: 1 });
+  expect(world.mapsOf("v")[0]?.spec.copies.filter(({ retiring }) => retiring)).toEqual([]);
+});
+
 it("a map refuses a second move that was planned before the first", async () => {
   await start();
   world.addDisk("c-new", 20);

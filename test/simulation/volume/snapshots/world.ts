@@ -1,5 +1,6 @@
 // The world of one seed: a volume of one to three stripes, the clients that open it through the
 // real wrapper, and the requests for snapshots. Everything follows from the seed.
+import { errorMessage } from "#api/base/index.ts";
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";
@@ -111,8 +112,9 @@ export class SnapshotWorld {
       if (!isBackground) this.revertJudge.opened(holder);
       return opened;
     } catch (cause: unknown) {
-      if (!(cause instanceof RawstorError)) throw cause;
-      this.note(`${holder} does not get it: ${cause.message}`);
+      const isOfMds = /mds is away|the answer was lost/.test(String(cause));
+      if (!(cause instanceof RawstorError) && !isOfMds) throw cause;
+      this.note(`${holder} does not get it: ${errorMessage(cause)}`);
       return undefined;
     }
   }
