@@ -65,13 +65,16 @@ function lostInMs({ epoch }: RawstorMapSpec, { downSinceMs }: Place, timing: Tim
 /**
  * Whether a stale copy cannot be rebuilt because its running target has no room. A copy without a
  * recorded disk may still have to be allocated. A rebuild that fails to allocate stays `Syncing`,
- * so only its report distinguishes it from one that has taken the last free space.
+ * so only its report distinguishes it from one that has taken the last free space. The report has
+ * just the last refusal, so that counts for every stale copy.
  */
 function lacksRoom(given: Copies, { state, disk }: MapCopy, at: Place): boolean {
   const { spec, work, snapshots } = given;
   if (state === "Current" || at.downSinceMs !== undefined) return false;
   if (at.isFull === true) return true;
-  const hasFailed = isRefusalOf(work?.trouble, at.target);
+  const hasFailed = spec.copies.some(
+    (one) => one.state !== "Current" && isRefusalOf(work?.trouble, one.target),
+  );
   if (disk !== undefined || (state === "Syncing" && !hasFailed)) return false;
   const neededBytes = copyBytesOf(spec, snapshots) + (hasFailed ? reserveBytesOf(spec) : 0);
   return (at.availableBytes ?? Infinity) < neededBytes;
