@@ -180,7 +180,7 @@ class Run {
       "storage budget": now.nodes > storageGib,
       "memory limit": now.FunctionMemory > MEMORY_LIMIT_MIB * MEBIBYTE,
       "below the spec": now.FunctionCpu < 100 || now.FunctionMemory < 64 * MEBIBYTE,
-      "replicas share a node": now.DataReplicas > 1 && now.nodes > readyNodes,
+      "more replicas than nodes": now.DataReplicas > readyNodes,
       "replicas of Basic": this.#spec.collection?.shardType === "Basic" && now.DataReplicas > 1,
       "partitions that cannot help": isUseless && now.Partitions > this.#first.Partitions,
     };
@@ -191,13 +191,9 @@ class Run {
   /** Saturated data with evenly spread calls must have grown as far as its bounds allow. */
   #checkProgress(): void {
     const world = this.#world;
-    const { nodes, DataReplicas, FunctionReplicas, FunctionCpu } = world.inForce;
+    const { nodes, FunctionReplicas, FunctionCpu } = world.inForce;
     const { maxReplicas, cpuMillicores, storageGib } = this.#limits;
-    const most = Math.min(
-      maxReplicas,
-      storageGib,
-      DataReplicas > 1 ? this.#model.readyNodes : Infinity,
-    );
+    const most = Math.min(maxReplicas, storageGib);
     const hasRoom =
       nodes < most && FunctionReplicas * FunctionCpu + (nodes + 1) * 50 <= cpuMillicores;
     const mayGrow = this.#isEnforced("Partitions") && this.#model.hotShare === 0 && hasRoom;
