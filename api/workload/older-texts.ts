@@ -141,3 +141,8 @@ export function parseDeploymentMessage(
 export function namespacesOfText(message: string): readonly string[] {
   return message.match(/(?<=\/api\/namespaces\/)[^/]+/g) ?? [];
 }
+
+/** Whether an S3 gateway's answer to an admin request refuses a field of the body. */
+export function isRefusedS3Field(text: string): boolean {
+  return text.includes(" is missing, invalid or unknown");
+}

@@ -3,6 +3,7 @@ import { isIPv6 } from "node:net";
 
 import { assertNever, errorMessage, PlatformError } from "#api/base/index.ts";
 import { HandshakeTimeout, requestText, type TextResponse } from "#api/node/index.ts";
+import { isRefusedS3Field } from "#api/workload/older-texts.ts";
 import { s3Ports } from "#api/workload/s3/s3.ts";
 import type {
   S3BucketReport,
@@ -115,7 +116,7 @@ export class HttpsAdminPort implements AdminPort {
     const isItem = [bucketPath(""), keyPath("")].some((start) => sent.path.startsWith(start));
     if (status === 404 && sent.method === "GET" && isItem) return undefined;
     // The operator sends only valid bodies, so a gateway that refuses one lacks a newer field.
-    const isOlder = status === 400 && text.includes("invalid or unknown");
+    const isOlder = status === 400 && isRefusedS3Field(text);
     const advice = isOlder ? "; this waits until the gateways of the store are upgraded" : "";
     throw new S3AdminError(`${what}: HTTP ${status}: ${text.trim()}${advice}`);
   }
