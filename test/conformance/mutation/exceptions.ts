@@ -118,6 +118,7 @@ export const SILENT: ByProperty<string> = {
   },
   OstTarget: {
     formatDevice: "counts only until the target first runs; then every device is protected",
+    maintenance: "counts when volumes are placed, or have a copy on the target",
     weight: "counts when volumes are placed",
   },
   RawstorVolume: {
