@@ -51,20 +51,11 @@ ${more}`;
 export const REVISION = "5d8f7c9b6";
 
 const WRITERS = ["add", "addHalf", "peek", "refuse", "fill", "tell", "addAndTell"];
-/** Under `npm run mutants`, the programs load the mutant too. */
-const MUTANT: Readonly<Record<string, string>> =
-  process.env["OAAS_MUTANT"] === undefined
-    ? {}
-    : {
-        OAAS_MUTANT: process.env["OAAS_MUTANT"],
-        NODE_OPTIONS: `--import=${new URL("../../../hack/mutants/hook.mjs", import.meta.url).href}`,
-      };
 const PATIENT = { deadlineMs: 60_000, intervalMs: 10 };
 
 /** A member whose commits {@link CounterBed.holdCommits} can hold. */
 export const HOLDING: MemberProgram = {
   nodeArgs: ["--import", join(import.meta.dirname, "sync-faults.ts")],
-  env: MUTANT,
 };
 
 /** The programs, and a client of one member. */
@@ -139,7 +130,6 @@ export class CounterBed {
     const gateway = `127.0.0.1:${this.#mock.port}`;
     const env = {
       ...renderFunctionEnv(config),
-      ...MUTANT,
       [RUNNER_ENV.gateway]: gateway,
       [FUNCTION_ENV.revision]: REVISION,
     };
