@@ -104,7 +104,7 @@ it("a watch prints each result across connections, and ends with a refusal", asy
   const client = new GatewayClient(url, "prod", { requestToken });
   await expect(printWatch(client, request, (line) => lines.push(line))).rejects.toMatchObject({
     message: "no",
-    advice: expect.stringContaining("change its rules"),
+    advice: expect.stringContaining("change the class's rules"),
   });
   expect(lines).toEqual(["[1]", '"b"']);
   const path = "POST /api/namespaces/prod/class/shop.Cart/objects/anna/watches/list";
@@ -193,7 +193,7 @@ it("an object with too many rows is shown without them", async () => {
 
 it.each([
   [401, "UNAUTHENTICATED", "--token-file"],
-  [403, "ACCESS_DENIED", "change its rules"],
+  [403, "ACCESS_DENIED", "change the class's rules"],
   [429, "RATE_LIMITED", "try again in 7 s"],
 ])("status %i is shown with its message and advice", async (status, code, advice) => {
   const { client } = await gateway([status, JSON.stringify({ error: { code, message: "why" } })]);
