@@ -153,7 +153,8 @@ async function startDeaf(): Promise<{ readonly port: number; forwardTo(server: S
 function beingMade(port: number): readonly string[] {
   const to = `:${port.toString(16).toUpperCase().padStart(4, "0")} 02 `;
   const lines = readFileSync("/proc/net/tcp", "utf8").split("\n");
-  return lines.filter((line) => line.includes(to)).map((line) => line.split(/\s+/)[2] ?? "");
+  // A line begins with its number, which is padded with spaces only while it is below 1000.
+  return lines.filter((line) => line.includes(to)).map((line) => line.trim().split(" ")[1] ?? "");
 }
 
 function arrived(count: number): Promise<unknown> {
