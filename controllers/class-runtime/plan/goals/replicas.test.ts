@@ -104,6 +104,17 @@ describe("a step up", () => {
     expect(over(30, { target: 4, changedMs, trial }, { seen }).memory.target).toBe(2);
   });
 
+  it("of one pod in sixteen stays if that pod does its share", () => {
+    const before = { target: 17, changedMs, trial: { ...trial, pods: 16 } };
+    const after = (okRps: number) => over(30, before, { max: 17, seen: { ...slow, okRps } });
+    expect([after(85).memory.target, after(80).memory.target]).toEqual([17, 16]);
+  });
+
+  it("that was taken back does not block steps from fewer pods", () => {
+    const futile = { pods: 8, okRps: 80, sinceMs: START - MINUTE };
+    expect(over(30, { target: 2, futile }).memory.target).toBe(4);
+  });
+
   it("is not repeated while every call fails", () => {
     const seen = { okRps: 0, failedRps: 10, slowRps: 0 };
     for (const minutes of [5, 7, 30]) {

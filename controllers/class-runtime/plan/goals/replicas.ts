@@ -58,8 +58,8 @@ export interface ReplicaMemory {
   readonly limit?: Mark;
   /**
    * The pod count above which more pods did not help. `revertTrial` sets it and the next scale-up
-   * clears it. It blocks scale-ups for FUTILE_TTL_MS, or until the throughput has grown by
-   * RETRY_LOAD_FACTOR.
+   * clears it. It blocks scale-ups from that count for FUTILE_TTL_MS, or until the throughput has
+   * grown by RETRY_LOAD_FACTOR.
    */
   readonly futile?: Mark;
 }
@@ -126,11 +126,9 @@ const UTILIZATION_MAX = 0.7;
  * returns to the pod count that missed the goal only below half of the usual load threshold.
  */
 const LULL_MS = 30 * 60_000;
-/** A scale-up has helped only if throughput or latency improved by at least this factor. */
-const GAIN_MIN = 1.1;
 /**
- * A large scale-up must improve throughput or latency by this share of the growth in pods: doubling
- * the pods must gain 30 %. A smaller gain is treated as noise.
+ * A scale-up must improve throughput or latency by this share of the growth in pods: doubling the
+ * pods must gain 30 %. A smaller gain is treated as noise.
  */
 const GAIN_PER_GROWTH_MIN = 0.3;
 /** After a revert, scaling up is tried again early if the throughput grows by this factor. */
@@ -213,7 +211,7 @@ function planScaleUp(
     return revertTrial(trial, input, why);
   }
   const isOtherLoad = futile?.backgroundRps !== undefined && assessment.isBackground !== true;
-  if (futile !== undefined && !isOtherLoad && isFutile(futile, seen, nowMs)) {
+  if (futile !== undefined && !isOtherLoad && isFutile(futile, seen, input)) {
     return stay(`more than ${formatPods(futile.pods)} did not help`);
   }
   if (pods >= max) return stay(`${max} pods are the most that it may have`);
@@ -320,7 +318,7 @@ function revertTrial(
 }
 
 function hasTrialHelped(trial: Mark, seen: CallFigures, pods: number): boolean {
-  const gain = Math.max(GAIN_MIN, 1 + GAIN_PER_GROWTH_MIN * Math.min(1, pods / trial.pods - 1));
+  const gain = 1 + GAIN_PER_GROWTH_MIN * Math.min(1, pods / trial.pods - 1);
   const isFaster =
     trial.latencyMs !== undefined &&
     seen.latencyMs !== undefined &&
@@ -328,8 +326,8 @@ function hasTrialHelped(trial: Mark, seen: CallFigures, pods: number): boolean {
   return isFaster || loadLike(trial, seen) > (trial.backgroundRps ?? trial.okRps ?? 0) * gain;
 }
 
-function isFutile(futile: Mark, seen: CallFigures, nowMs: number): boolean {
-  if (nowMs - futile.sinceMs > FUTILE_TTL_MS) return false;
+function isFutile(futile: Mark, seen: CallFigures, { pods, nowMs }: ReplicaInput): boolean {
+  if (pods < futile.pods || nowMs - futile.sinceMs > FUTILE_TTL_MS) return false;
   const futileRps = futile.backgroundRps ?? futile.okRps;
   return futileRps === undefined || loadLike(futile, seen) <= futileRps * RETRY_LOAD_FACTOR;
 }
