@@ -110,6 +110,11 @@ describe("a step up", () => {
     expect([after(85).memory.target, after(80).memory.target]).toEqual([17, 16]);
   });
 
+  it("that leaves room for more is taken back if its gain may be noise", () => {
+    const before = { target: 17, changedMs, trial: { ...trial, pods: 16 } };
+    expect(over(30, before, { max: 40, seen: { ...slow, okRps: 85 } }).memory.target).toBe(16);
+  });
+
   it("that was taken back does not block steps from fewer pods", () => {
     const futile = { pods: 8, okRps: 80, sinceMs: START - MINUTE };
     expect(over(30, { target: 2, futile }).memory.target).toBe(4);

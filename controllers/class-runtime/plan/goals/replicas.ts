@@ -127,8 +127,13 @@ const UTILIZATION_MAX = 0.7;
  */
 const LULL_MS = 30 * 60_000;
 /**
- * A scale-up must improve throughput or latency by this share of the growth in pods: doubling the
- * pods must gain 30 %. A smaller gain is treated as noise.
+ * A scale-up must improve throughput or latency by this factor, or noise would add pod after pod.
+ * A step to the maximum is exempt: it may be too small to gain that much, and no step follows it.
+ */
+const GAIN_MIN = 1.1;
+/**
+ * A scale-up must also improve them by this share of the growth in pods: doubling the pods must
+ * gain 30 %. A smaller gain is treated as noise.
  */
 const GAIN_PER_GROWTH_MIN = 0.3;
 /** After a revert, scaling up is tried again early if the throughput grows by this factor. */
@@ -197,7 +202,7 @@ function planScaleUp(
   const isProven =
     known.trial !== undefined &&
     steadyMs >= SETTLE_MS + lagMs &&
-    hasTrialHelped(known.trial, seen, pods);
+    hasTrialHelped(known.trial, seen, input);
   const memory = isProven ? forget(known, "trial") : known;
   const { trial, futile } = memory;
   const stay = (why: string): ReplicaDecision => ({
@@ -317,8 +322,9 @@ function revertTrial(
   return { memory: { target, changedMs: nowMs, futile }, wanted: target, why };
 }
 
-function hasTrialHelped(trial: Mark, seen: CallFigures, pods: number): boolean {
-  const gain = 1 + GAIN_PER_GROWTH_MIN * Math.min(1, pods / trial.pods - 1);
+function hasTrialHelped(trial: Mark, seen: CallFigures, { pods, max }: ReplicaInput): boolean {
+  const growth = Math.min(1, pods / trial.pods - 1);
+  const gain = Math.max(pods < max ? GAIN_MIN : 1, 1 + GAIN_PER_GROWTH_MIN * growth);
   const isFaster =
     trial.latencyMs !== undefined &&
     seen.latencyMs !== undefined &&
