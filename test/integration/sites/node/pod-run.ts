@@ -9,7 +9,7 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import type { Container, ContainerStatus, Pod, PodStatus } from "kubernetes-types/core/v1.js";
 
-import type { Live } from "#controllers/runtime/index.ts";
+import type { Live, Reader } from "#controllers/runtime/index.ts";
 
 import type { Programs } from "./programs.ts";
 import { commandOf } from "./volumes.ts";
@@ -23,6 +23,8 @@ export interface PodSetting {
   readonly address: string;
   readonly programs: Programs;
   readonly folders: ReadonlyMap<string, string>;
+  /** Provides the ConfigMaps that the environment of a container refers to. */
+  readonly reader: Reader;
   /** Added to the arguments of its containers. */
   readonly flags: readonly string[];
   /** The file that pod-network.ts reads. */
@@ -122,8 +124,8 @@ export class PodRun {
     container: Container,
     keepsOutput = false,
   ): Promise<{ readonly code: number | null; readonly output: string }> {
-    const { address, programs, folders, flags, networkPath, logPath } = this.#setting;
-    const { args, env } = commandOf(this.pod, container, folders);
+    const { address, programs, folders, reader, flags, networkPath, logPath } = this.#setting;
+    const { args, env } = commandOf(this.pod, container, folders, reader);
     const argv = ["--import", PRELOAD, ...(programs.get(container.image ?? "") ?? []), ...args];
     const child = spawn(process.execPath, [...argv, ...flags], {
       env: { ...env, POD_ADDRESS: address, POD_NETWORK: networkPath },

@@ -155,10 +155,9 @@ export class ProcessNode {
     const networkPath = join(folder, "network.json");
     const address = this.#addressFor(0, pod.metadata.uid);
     const logPath = join(logsFolder, `${id}.log`);
-    this.#runs.set(
-      id,
-      new PodRun(pod, { address, programs, folders, flags, networkPath, logPath }),
-    );
+    const reader = this.#reader;
+    const setting = { address, programs, folders, reader, flags, networkPath, logPath };
+    this.#runs.set(id, new PodRun(pod, setting));
   }
 
   async #report(run: PodRun): Promise<void> {

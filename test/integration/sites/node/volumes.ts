@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from "no
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import type { Container, Pod, Volume } from "kubernetes-types/core/v1.js";
+import type { Container, EnvVarSource, Pod, Volume } from "kubernetes-types/core/v1.js";
 
 import { KINDS, type Live, type Reader } from "#controllers/runtime/index.ts";
 
@@ -75,18 +75,33 @@ function fieldOf({ metadata }: Live<Pod>, path = ""): string {
   return value;
 }
 
+/** Returns undefined if the source is an optional key that does not exist. */
+function valueOf(pod: Live<Pod>, source: EnvVarSource, reader: Reader): string | undefined {
+  const { fieldRef, configMapKeyRef } = source;
+  if (fieldRef !== undefined) return fieldOf(pod, fieldRef.fieldPath);
+  const { namespace = "", name: podName } = pod.metadata;
+  if (configMapKeyRef === undefined) {
+    throw new Error(`pod ${podName}: this node does not support ${JSON.stringify(source)}`);
+  }
+  const { name = "", key, optional = false } = configMapKeyRef;
+  const value = reader.get(KINDS.ConfigMap, { namespace, name })?.data?.[key];
+  if (value !== undefined || optional) return value;
+  throw new Error(`pod ${podName} needs the key ${key} of ConfigMap ${name}`);
+}
+
 /** Arguments and environment of a container, with its mount paths replaced by the folders. */
 export function commandOf(
   pod: Live<Pod>,
   { args = [], env = [], volumeMounts = [] }: Container,
   folders: ReadonlyMap<string, string>,
-): { readonly args: readonly string[]; readonly env: Readonly<Record<string, string>> } {
+  reader: Reader,
+): { readonly args: readonly string[]; readonly env: NodeJS.ProcessEnv } {
   const mounts = new Map(volumeMounts.map(({ name, mountPath }) => [mountPath, folders.get(name)]));
   const paths = new RegExp(`(?<=^|=)(${[...mounts.keys()].join("|")})(?=/|$)`);
   const locate = (text: string): string => text.replace(paths, (path) => mounts.get(path) ?? path);
-  const values = env.map(({ name, value = "", valueFrom }): [string, string] => [
+  const values = env.map(({ name, value = "", valueFrom }): [string, string | undefined] => [
     name,
-    valueFrom === undefined ? locate(value) : fieldOf(pod, valueFrom.fieldRef?.fieldPath),
+    valueFrom === undefined ? locate(value) : valueOf(pod, valueFrom, reader),
   ]);
   return { args: args.map(locate), env: Object.fromEntries(values) };
 }
