@@ -66,6 +66,18 @@ function claimFor(name: string, volumeName: string) {
   };
 }
 
+/**
+ * A volume refers to its claim until it is wiped. Its phase cannot show the wipe, because another
+ * suite on the same cluster may bind the empty volume at once.
+ */
+async function volumesClaimedBy(list: readonly AnyObject[]): Promise<readonly AnyObject[]> {
+  const uids = list.map(({ metadata }) => metadata.uid);
+  return (await world.kube.list("persistentvolumes")).filter(({ spec }) => {
+    const claimRef = spec?.["claimRef"] as { readonly uid?: string } | undefined;
+    return uids.some((uid) => uid === claimRef?.uid);
+  });
+}
+
 async function phases(volumes: readonly string[]): Promise<readonly string[]> {
   const all = await world.kube.list("persistentvolumes");
   return volumes.map((name) => {
@@ -80,18 +92,16 @@ describe("deletionPolicy Delete", () => {
     async (cascade) => {
       const name = `delete-${cascade}`;
       await deploy(name, "Delete");
-      const volumes = await volumesOf(await claims());
-      expect(volumes.length).toBeGreaterThan(0);
+      const bound = await claims();
+      expect((await volumesClaimedBy(bound)).length).toBeGreaterThan(0);
       await store(classOf(name), "a", { x: "1" });
       await world.kube.run("delete", "opackage", name, `--cascade=${cascade}`, "--wait=true");
       await gone(name);
       await eventually("claims gone", 60_000, async () =>
         (await claims()).length === 0 ? true : undefined,
       );
-      await eventually("volumes wiped and offered again", 60_000, async () =>
-        (await phases(volumes)).every((phase) => phase === "Available" || phase === "gone")
-          ? true
-          : undefined,
+      await eventually("volumes wiped", 60_000, async () =>
+        (await volumesClaimedBy(bound)).length === 0 ? true : undefined,
       );
       // A new package of the same name starts empty, without any of the old data.
       await deploy(name, "Delete");
