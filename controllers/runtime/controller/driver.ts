@@ -5,7 +5,7 @@ import { REASONS } from "#api/meta/index.ts";
 
 import type { ApplyResult } from "../apply/apply-set.ts";
 import { annotateSpan } from "../base/tracing.ts";
-import { ApiError, TransportError } from "../client/errors.ts";
+import { ApiError, NotLeaderError, TransportError } from "../client/errors.ts";
 import { addFinalizer, hasFinalizer, removeFinalizer } from "../finalizers/finalizers.ts";
 import { keyText, parseKey, type Live, type ObjectKey } from "../kinds/kind.ts";
 import { Ending } from "./ending.ts";
@@ -55,9 +55,12 @@ export class Driver {
       return await this.#pass(pass, signal);
     } catch (cause) {
       // The watchdog reports a timeout, because an aborted pass can no longer write.
-      if (signal.aborted || isPassing(cause)) throw cause;
-      if (pass.hasStatus) this.#options.teller.failure(live, cause);
-      else await this.#failed(key, cause, signal);
+      if (signal.aborted || cause instanceof NotLeaderError) throw cause;
+      if (!isPassing(cause)) {
+        if (pass.hasStatus) this.#options.teller.failure(live, cause);
+        else await this.#failed(key, cause, signal);
+      }
+      if (pass.owesUpkeep === true) await this.#keepUpAfterThrow(pass, signal);
       throw cause;
     }
   }
@@ -102,6 +105,17 @@ export class Driver {
     }
   }
 
+  async #keepUpAfterThrow(pass: Pass, signal: AbortSignal): Promise<void> {
+    try {
+      await this.#callUrgent(pass, signal);
+    } catch (second) {
+      // The caller logs the first error and retries the pass, which makes these calls again.
+      if (signal.aborted || isPassing(second)) return;
+      pass.log.warn("cannot make the urgent calls", { cause: failureTextOf(second) });
+      this.#options.teller.failedCall(pass.live, second);
+    }
+  }
+
   /** At the start of a leadership term, forgets objects that were deleted since the last term. */
   retain(keys: ReadonlySet<string>): void {
     for (const text of [...this.#uids.keys()]) {
@@ -126,6 +140,7 @@ export class Driver {
       }
       return { kind: "gone" };
     }
+    pass.owesUpkeep = !deleting;
     this.#steps.plan(pass, observed);
     if (!deleting) return this.#reconcile(pass, signal);
     const result = await this.ending.pass(pass, signal);
@@ -167,6 +182,7 @@ export class Driver {
       waitMs = this.#unasked(pass, result.changeSet);
       changed = result.changeSet.changed;
     }
+    if (outcome.kind === "applied") pass.owesUpkeep = false;
     this.#tellActions(pass, outcome);
     const hasCalled = outcome.kind === "applied" && calls.length > 0;
     const done = { calls, wanted: rendered };
@@ -219,8 +235,9 @@ export class Driver {
     return followUpMs(limits, key, done, { calls, wanted: this.#steps.render(pass) });
   }
 
-  /** Runs after the status is written, so that a failing call does not hide a refusal. */
+  /** Runs after the status write, so that a failing call does not hide a refusal. */
   async #callUrgent(pass: Pass, signal: AbortSignal): Promise<void> {
+    pass.owesUpkeep = false;
     const calls = this.#steps.spec.urgentCalls?.(pass.observed, this.#steps.now());
     await this.#steps.call(calls ?? [], signal);
   }

@@ -204,3 +204,53 @@ it("a finalizer times out although observe skips its object", async () => {
   await clock.advance(2_000);
   expect(holding()).toContain("Stalled");
 });
+
+const HALTED = { reason: "Invalid", message: "no" };
+const refuse = () => ({ refused: HALTED });
+
+it.each([
+  { name: "a refused pass whose status is refused", members: { render: refuse }, answer: 422 },
+  { name: "a refused pass whose status conflicts", members: { render: refuse }, answer: 409 },
+  {
+    name: "a held pass whose status fails",
+    members: { render: () => ({ held: HALTED }) },
+    answer: 500,
+  },
+  { name: "a pass whose plan throws", members: { plan: fail } },
+  { name: "a pass whose render throws", members: { render: fail } },
+  { name: "a refused pass without a status", members: { render: refuse, computeStatus: fail } },
+])("the urgent calls follow $name", async ({ members, answer }) => {
+  const made: unknown[] = [];
+  const { server, clock } = setUp({
+    computeStatus,
+    urgentCalls: () => ["renew"],
+    act: (calls) => Promise.resolve(void made.push(...calls)),
+    ...members,
+  });
+  server.intercept = ({ path }) =>
+    answer !== undefined && path.endsWith("/status")
+      ? { kind: "answer", status: answer }
+      : undefined;
+  await clock.advance(10_000);
+  expect(made).toContain("renew");
+});
+
+it("no urgent call follows an applied pass whose status fails", async () => {
+  const act = jest.fn(() => Promise.resolve());
+  const { clock } = setUp({ computeStatus: fail, urgentCalls: () => ["renew"], act });
+  await clock.advance(10_000);
+  expect(act).not.toHaveBeenCalled();
+});
+
+it("a failed urgent call does not hide the error of its pass", async () => {
+  const act = () => Promise.reject(new Error("the CA is away"));
+  const { clock, status, notes } = setUp({
+    computeStatus,
+    plan: fail,
+    urgentCalls: () => [1],
+    act,
+  });
+  await clock.advance(10_000);
+  expect(status()?.conditions?.[0]?.message).toBe("the API answered 503");
+  expect(notes()).toContain("the CA is away");
+});

@@ -74,6 +74,11 @@ export interface Pass {
   plannedAt: Date;
   /** Set once the pass has dealt with the status. A later throw must not overwrite it. */
   hasStatus?: true;
+  /**
+   * True from the observation of an object that is not being deleted until the pass has applied
+   * its plan or begun its urgent calls. The driver makes those calls after a throw in between.
+   */
+  owesUpkeep?: boolean;
   /** The message of the error that `act` threw in this pass; set by {@link Steps.callFailed}. */
   callFailure?: string;
 }

@@ -427,7 +427,10 @@ export interface Controller<
   explain?(observed: Observed, plan: Plan, refusal: Refusal): Refusal;
   /** The calls outside Kubernetes that the plan wants now. Pure; none if not given. */
   calls?(plan: Plan): readonly Call[];
-  /** Calls that cannot wait: they are made when a pass is refused, held or has failed. Pure. */
+  /**
+   * The upkeep that cannot wait for a correction. These calls are made when a pass is refused, held
+   * or has failed, also if `plan`, `render` or the status write throws. Pure.
+   */
   urgentCalls?(observed: Observed, now: Date): readonly Call[];
   /**
    * Makes these calls in order. Each is idempotent; results come back through `observe` only, which
