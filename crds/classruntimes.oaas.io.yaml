@@ -63,8 +63,8 @@ spec:
                   properties:
                     assignments:
                       description: "Members of each partition: one entry per partition, in their order. Default: the
-                        operator decides. Not served yet: it chooses among the members of a group in
-                        several environments; within one, the operator places replicas and moves
+                        operator decides. Not supported yet: it chooses among the members of a group
+                        in several environments; within one, the operator places replicas and moves
                         them when pods come and go."
                       type: array
                       items:
@@ -90,7 +90,7 @@ spec:
                             minimum: 0
                             maximum: 9007199254740991
                           shardIds:
-                            description: "Shard ids of the replicas, in the order of owners. Not served yet: the operator
+                            description: "Shard ids of the replicas, in the order of owners. Not supported yet: the operator
                               numbers the shards of all sites itself."
                             type: array
                             items:
@@ -127,7 +127,7 @@ spec:
                             type: object
                             properties:
                               address:
-                                description: "How the others reach it. Not served yet: other clusters use the peerAddress of its
+                                description: "How the others reach it. Not supported yet: other clusters use the peerAddress of its
                                   Environment."
                                 type: string
                                 pattern: ^[^\s/]+:[0-9]{1,5}$
@@ -650,7 +650,7 @@ spec:
                         type: object
                         properties:
                           code:
-                            description: "A class from its source: a Deployment that serves all its methods. Not served in
+                            description: "A class from its source: a Deployment that serves all its methods. Not supported in
                               OPackage: code belongs to a class, so write `classes[].code`, from
                               which the operator fills in this field of the ClassRuntime."
                             type: object
@@ -2635,7 +2635,7 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                     locality:
-                      description: "Where it is best placed; a preference, not a limit. Not served in ClassRuntime: it
+                      description: "Where it is best placed; a preference, not a limit. Not supported in ClassRuntime: it
                         chooses an environment, and a ClassRuntime already names its own."
                       type: object
                       properties:
@@ -2896,8 +2896,9 @@ spec:
                           concurrency:
                             description: "How calls on one object run. Shared: concurrently. Exclusive: one at a time.
                               Reentrant: like Exclusive, but a call may call its own object again.
-                              Default Shared. Exclusive and Reentrant are not served on Mst shards:
-                              each replica there accepts writes, so none can lock an object."
+                              Default Shared. Exclusive and Reentrant are not supported on Mst
+                              shards: each replica there accepts writes, so none can lock an
+                              object."
                             type: string
                             enum:
                               - Exclusive
@@ -2966,13 +2967,13 @@ spec:
                         - name
                     hasTables:
                       description: "Its code can have tables, so the `access` of a key also covers the rows with that
-                        name. The operator sets it in the OdgmCollection. Not served in
+                        name. The operator sets it in the OdgmCollection. Not supported in
                         ClassRuntime: the operator derives it from the class's code. Default false."
                       type: boolean
                     indexes:
                       description: "The indexes that its code declares, the oldest first. The operator sets them in the
-                        OdgmCollection. Not served in ClassRuntime: the operator derives them from
-                        the class's code."
+                        OdgmCollection. Not supported in ClassRuntime: the operator derives them
+                        from the class's code."
                       type: array
                       items:
                         description: An index on fields of a class's objects.

@@ -140,7 +140,7 @@ spec:
                   pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                   maxLength: 63
                 remoteNamespace:
-                  description: "Namespace there for every package. Default: the package's own. Not served yet: the
+                  description: "Namespace there for every package. Default: the package's own. Not supported yet: the
                     namespace is part of a class's identity, so it has the same name in every
                     cluster."
                   type: string

@@ -42,7 +42,7 @@ spec:
               properties:
                 assignments:
                   description: "Members of each partition: one entry per partition, in their order. Default: the
-                    operator decides. Not served yet: it chooses among the members of a group in
+                    operator decides. Not supported yet: it chooses among the members of a group in
                     several environments; within one, the operator places replicas and moves them
                     when pods come and go."
                   type: array
@@ -69,7 +69,7 @@ spec:
                         minimum: 0
                         maximum: 9007199254740991
                       shardIds:
-                        description: "Shard ids of the replicas, in the order of owners. Not served yet: the operator
+                        description: "Shard ids of the replicas, in the order of owners. Not supported yet: the operator
                           numbers the shards of all sites itself."
                         type: array
                         items:
@@ -141,7 +141,7 @@ spec:
                         type: object
                         properties:
                           address:
-                            description: "How the others reach it. Not served yet: other clusters use the peerAddress of its
+                            description: "How the others reach it. Not supported yet: other clusters use the peerAddress of its
                               Environment."
                             type: string
                             pattern: ^[^\s/]+:[0-9]{1,5}$
@@ -623,8 +623,9 @@ spec:
                           concurrency:
                             description: "How calls on one object run. Shared: concurrently. Exclusive: one at a time.
                               Reentrant: like Exclusive, but a call may call its own object again.
-                              Default Shared. Exclusive and Reentrant are not served on Mst shards:
-                              each replica there accepts writes, so none can lock an object."
+                              Default Shared. Exclusive and Reentrant are not supported on Mst
+                              shards: each replica there accepts writes, so none can lock an
+                              object."
                             type: string
                             enum:
                               - Exclusive
@@ -693,13 +694,13 @@ spec:
                         - name
                     hasTables:
                       description: "Its code can have tables, so the `access` of a key also covers the rows with that
-                        name. The operator sets it in the OdgmCollection. Not served in
+                        name. The operator sets it in the OdgmCollection. Not supported in
                         ClassRuntime: the operator derives it from the class's code. Default false."
                       type: boolean
                     indexes:
                       description: "The indexes that its code declares, the oldest first. The operator sets them in the
-                        OdgmCollection. Not served in ClassRuntime: the operator derives them from
-                        the class's code."
+                        OdgmCollection. Not supported in ClassRuntime: the operator derives them
+                        from the class's code."
                       type: array
                       items:
                         description: An index on fields of a class's objects.

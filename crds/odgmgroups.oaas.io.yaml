@@ -68,7 +68,7 @@ spec:
                         minimum: 0
                         maximum: 9007199254740991
                       shardIds:
-                        description: "Shard ids of the replicas, in the order of owners. Not served yet: the operator
+                        description: "Shard ids of the replicas, in the order of owners. Not supported yet: the operator
                           numbers the shards of all sites itself."
                         type: array
                         items:

@@ -643,7 +643,7 @@ spec:
                             concurrency:
                               description: "How calls on one object run. Shared: concurrently. Exclusive: one at a time.
                                 Reentrant: like Exclusive, but a call may call its own object again.
-                                Default Shared. Exclusive and Reentrant are not served on Mst
+                                Default Shared. Exclusive and Reentrant are not supported on Mst
                                 shards: each replica there accepts writes, so none can lock an
                                 object."
                               type: string
@@ -1184,7 +1184,7 @@ spec:
                               minimum: 0
                               maximum: 9007199254740991
                             shardIds:
-                              description: "Shard ids of the replicas, in the order of owners. Not served yet: the operator
+                              description: "Shard ids of the replicas, in the order of owners. Not supported yet: the operator
                                 numbers the shards of all sites itself."
                               type: array
                               items:
@@ -1527,7 +1527,7 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                           locality:
-                            description: "Where it is best placed; a preference, not a limit. Not served in ClassRuntime: it
+                            description: "Where it is best placed; a preference, not a limit. Not supported in ClassRuntime: it
                               chooses an environment, and a ClassRuntime already names its own."
                             type: object
                             properties:
@@ -1820,7 +1820,7 @@ spec:
                         type: object
                         properties:
                           code:
-                            description: "A class from its source: a Deployment that serves all its methods. Not served in
+                            description: "A class from its source: a Deployment that serves all its methods. Not supported in
                               OPackage: code belongs to a class, so write `classes[].code`, from
                               which the operator fills in this field of the ClassRuntime."
                             type: object

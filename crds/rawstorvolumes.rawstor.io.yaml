@@ -101,7 +101,7 @@ spec:
                   type: object
                   properties:
                     checksum:
-                      description: Checksum of each block of 4 KiB. Immutable. Default Xxh3. None is not served yet.
+                      description: Checksum of each block of 4 KiB. Immutable. Default Xxh3. None is not supported yet.
                       type: string
                       enum:
                         - None
@@ -136,7 +136,7 @@ spec:
                         - 1Ti
                     compression:
                       description: Compression before encryption; with mode Immutable only. Immutable. Default None. Lz4
-                        is not served yet.
+                        is not supported yet.
                       type: string
                       enum:
                         - None
@@ -206,7 +206,7 @@ spec:
                           minimum: 1
                           maximum: 8
                         dataShards:
-                          description: "Data shards of erasure coding. Not served yet: setting it stalls the object with
+                          description: "Data shards of erasure coding. Not supported yet: setting it stalls the object with
                             reason Unsupported."
                           type: integer
                           format: int32
@@ -219,7 +219,7 @@ spec:
                           minimum: 1
                           maximum: 8
                         parityShards:
-                          description: "Parity shards of erasure coding. Not served yet: setting it stalls the object with
+                          description: "Parity shards of erasure coding. Not supported yet: setting it stalls the object with
                             reason Unsupported."
                           type: integer
                           format: int32

@@ -1,6 +1,6 @@
 // The fields of ClassRuntime.spec that this controller serves. A field that is set but not listed
-// is refused as Unsupported by the framework; values that are legal but not served yet are refused
-// by `unsupportedValues`.
+// is refused as Unsupported by the framework; values that are legal but not supported yet are
+// refused by `unsupportedValues`.
 
 import { effectiveClassRuntime, type ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
 import { fileStoreOf } from "#api/workload/oaas/classes/files.ts";

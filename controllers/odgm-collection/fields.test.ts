@@ -78,7 +78,7 @@ describe("the table of served fields", () => {
 
   it.each(all.filter((path) => !isServed(path)))("leaves %s out: refused with its path", (path) => {
     const [told, ...others] = findUnsupported(onlyField(path), served);
-    expect(explainField(told ?? "", { served, unserved })).toBe("not served yet");
+    expect(explainField(told ?? "", { served, unserved })).toBe("not supported yet");
     expect(others).toEqual([]);
     expect(`spec.${path.replaceAll("[]", "[0]")}`.startsWith(told ?? "nothing")).toBe(true);
   });

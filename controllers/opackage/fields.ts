@@ -1,6 +1,6 @@
 // The fields of OPackage.spec that this controller serves. A field that is set but not listed is
-// refused as Unsupported by the framework; values that are legal but not served yet are refused by
-// `unsupportedValues`.
+// refused as Unsupported by the framework; values that are legal but not supported yet are refused
+// by `unsupportedValues`.
 
 import type { OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";

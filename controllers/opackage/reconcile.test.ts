@@ -328,7 +328,7 @@ describe("edits", () => {
     expect(conditionOf(healed, "Ready")?.status).toBe("True");
   });
 
-  it("a field that is not served is Stalled Unsupported with its path", async () => {
+  it("a field that is not supported is Stalled Unsupported with its path", async () => {
     await ready();
     const assignments = [{ primary: 1, owners: [1], shardIds: [1] }];
     const deployments = (quickstart.spec.deployments ?? []).map((one) => ({ ...one, assignments }));
@@ -338,7 +338,7 @@ describe("edits", () => {
     expect(conditionOf(found, "Stalled")).toMatchObject({
       reason: "Unsupported",
       message: expect.stringMatching(
-        /^spec.deployments\[0\].assignments\[0\].shardIds: not served/,
+        /^spec.deployments\[0\].assignments\[0\].shardIds: not supported/,
       ),
     });
     expect(conditionOf(found, "Planned")).toMatchObject({
@@ -598,11 +598,11 @@ describe("trouble below", () => {
       type: "Stalled",
       status: "True",
       reason: "Unsupported",
-      message: "spec.partitions: expansion is not served yet",
+      message: "spec.partitions: expansion is not supported yet",
       lastTransitionTime: "2030-01-01T00:00:00Z",
     };
     const problems = [
-      { reason: "Unsupported", path: "spec.partitions", message: "expansion is not served yet" },
+      { reason: "Unsupported", path: "spec.partitions", message: "expansion is not supported yet" },
     ];
     const status = {
       observedGeneration: collection.metadata.generation,
@@ -615,7 +615,7 @@ describe("trouble below", () => {
     const found = world.server.read(PACKAGES, key("quickstart"));
     expect(conditionOf(found, "Stalled")?.reason).toBe("ChildStalled");
     expect(conditionOf(found, "Stalled")?.message).toContain(
-      "Unsupported: spec.deployments[0].partitions: expansion is not served yet",
+      "Unsupported: spec.deployments[0].partitions: expansion is not supported yet",
     );
     expect(found?.status?.deployments?.[0]?.condition).toBe("Down");
   });
@@ -739,7 +739,7 @@ describe("environments", () => {
     const found = world.server.read(ENVIRONMENTS, { namespace: "", name: "far" });
     expect(conditionOf(found, "Stalled")).toMatchObject({
       reason: "Unsupported",
-      message: expect.stringMatching(/^spec.kubeconfigSecretRef: not served: .* --sites/),
+      message: expect.stringMatching(/^spec.kubeconfigSecretRef: not supported: .* --sites/),
     });
   });
 });

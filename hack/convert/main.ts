@@ -68,7 +68,7 @@ async function convertFiles(files: readonly string[]): Promise<number> {
     failed ||= refusals.length > 0;
     for (const object of objects) {
       const invalid = invalidOf(object);
-      tellOfObject(object, "not served yet", unservedOf(object));
+      tellOfObject(object, "not supported yet", unservedOf(object));
       tellOfObject(object, "refused", invalid);
       failed ||= invalid.length > 0;
     }

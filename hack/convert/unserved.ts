@@ -6,7 +6,9 @@ import { findUnsupported } from "#controllers/runtime/index.ts";
 
 const LEAVE_OUT = "leave it out to run the rest";
 
-/** One line for each field that is not served yet, with its path and what to do; packages only. */
+/**
+ * One line for each field that is not supported yet, with its path and what to do; packages only.
+ */
 export function unservedOf(object: Conversion["objects"][number]): readonly string[] {
   if (object.kind !== "OPackage") return [];
   const fields = findUnsupported(object.spec, OPACKAGE_SERVED).map(

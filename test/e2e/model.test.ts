@@ -29,7 +29,7 @@ async function convertAndApply(document: string): Promise<void> {
   const converting = promisify(execFile)("npm", ["run", "-s", "convert", "--", "-"], { cwd: ROOT });
   converting.child.stdin?.end(document);
   const { stdout, stderr } = await converting;
-  expect(stderr).not.toContain("not served");
+  expect(stderr).not.toContain("not supported");
   await world.kube.apply(stdout);
 }
 

@@ -339,7 +339,7 @@ describe("a raw device", () => {
   }, 600_000);
 });
 
-describe("what is not served is refused by field, and nothing is made:", () => {
+describe("what is not supported is refused by field, and nothing is made:", () => {
   it.each([
     ["a path outside the prefix", "outside", { path: "/etc/disk" }, "Invalid", "spec.path"],
   ])(
@@ -355,7 +355,7 @@ describe("what is not served is refused by field, and nothing is made:", () => {
     120_000,
   );
 
-  it("a RawstorVolume with a value that is not served", async () => {
+  it("a RawstorVolume with a value that is not supported", async () => {
     const metadata = { name: "later" };
     const head = { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorVolume", metadata };
     const spec = { size: "1Gi", mode: "Immutable", policy: { compression: "Lz4" } };

@@ -35,5 +35,5 @@ export function addPart<S extends DescService>(
 }
 
 function unimplemented(name: string): GrpcFailure {
-  return new GrpcFailure(status.UNIMPLEMENTED, "UNIMPLEMENTED", `${name} is not served`);
+  return new GrpcFailure(status.UNIMPLEMENTED, "UNIMPLEMENTED", `${name} is not supported`);
 }

@@ -285,7 +285,7 @@ export interface FunctionBinding {
   /**
    * How calls on one object run. Shared: concurrently. Exclusive: one at a time. Reentrant: like
    * Exclusive, but a call may call its own object again. Default Shared. Exclusive and Reentrant
-   * are not served on Mst shards: each replica there accepts writes, so none can lock an object.
+   * are not supported on Mst shards: each replica there accepts writes, so none can lock an object.
    */
   readonly concurrency?: Concurrency;
   /**
@@ -514,13 +514,13 @@ export interface ResolvedClass extends ClassBody {
   readonly callers?: CallerSettings;
   /**
    * Its code can have tables, so the `access` of a key also covers the rows with that name. The
-   * operator sets it in the OdgmCollection. Not served in ClassRuntime: the operator derives it
+   * operator sets it in the OdgmCollection. Not supported in ClassRuntime: the operator derives it
    * from the class's code. Default false.
    */
   readonly hasTables?: boolean;
   /**
    * The indexes that its code declares, the oldest first. The operator sets them in the
-   * OdgmCollection. Not served in ClassRuntime: the operator derives them from the class's code.
+   * OdgmCollection. Not supported in ClassRuntime: the operator derives them from the class's code.
    *
    * @maxItems 32
    * @x-kubernetes-list-type atomic

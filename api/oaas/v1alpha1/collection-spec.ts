@@ -69,7 +69,7 @@ export interface CollectionShape {
   readonly placement?: Placement;
   /**
    * Members of each partition: one entry per partition, in their order. Default: the operator
-   * decides. Not served yet: it chooses among the members of a group in several environments;
+   * decides. Not supported yet: it chooses among the members of a group in several environments;
    * within one, the operator places replicas and moves them when pods come and go.
    *
    * @maxItems 4096
@@ -133,7 +133,7 @@ export interface ShardAssignment {
    */
   readonly owners: readonly Int64[];
   /**
-   * Shard ids of the replicas, in the order of owners. Not served yet: the operator numbers
+   * Shard ids of the replicas, in the order of owners. Not supported yet: the operator numbers
    * the shards of all sites itself.
    *
    * @maxItems 9
@@ -178,7 +178,8 @@ export interface GroupMember {
   /** Name of its OdgmCollection. Default: the name of this one. */
   readonly collection?: DnsLabel;
   /**
-   * How the others reach it. Not served yet: other clusters use the peerAddress of its Environment.
+   * How the others reach it. Not supported yet: other clusters use the peerAddress of its
+   * Environment.
    *
    * @pattern ^[^\s/]+:[0-9]{1,5}$
    * @maxLength 260

@@ -71,7 +71,7 @@ export const CLUSTER_UID_ANNOTATION = "oaas.io/cluster-uid";
 
 /** Why a field for other clusters is refused by an operator that runs without `--sites`. */
 export const NEEDS_SITES_FLAG =
-  "not served: for other clusters, start the operator with --sites (chart: sites.enabled)";
+  "not supported: for other clusters, start the operator with --sites (chart: sites.enabled)";
 
 /** The ConfigMaps in the operator's namespace by which clusters join (docs/design/sites.md). */
 export const SITE_CONFIG_MAPS = {

@@ -85,7 +85,7 @@ export interface EnvironmentSpec {
   /** Another cluster: its credentials. `oaas join` prints what that cluster needs. */
   readonly kubeconfigSecretRef?: KubeconfigSecretRef;
   /**
-   * Namespace there for every package. Default: the package's own. Not served yet: the namespace
+   * Namespace there for every package. Default: the package's own. Not supported yet: the namespace
    * is part of a class's identity, so it has the same name in every cluster.
    */
   readonly remoteNamespace?: DnsLabel;

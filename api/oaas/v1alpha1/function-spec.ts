@@ -170,9 +170,9 @@ export interface Provision {
   /** A Deployment of its own. */
   readonly deployment?: ContainerParts;
   /**
-   * A class from its source: a Deployment that serves all its methods. Not served in OPackage: code
-   * belongs to a class, so write `classes[].code`, from which the operator fills in this field of
-   * the ClassRuntime.
+   * A class from its source: a Deployment that serves all its methods. Not supported in OPackage:
+   * code belongs to a class, so write `classes[].code`, from which the operator fills in this field
+   * of the ClassRuntime.
    */
   readonly code?: ClassCode;
   /**

@@ -28,8 +28,8 @@ export interface FunctionConstraints {
 /** Targets of a deployment of a class. */
 export interface Requirements extends FunctionRequirements {
   /**
-   * Where it is best placed; a preference, not a limit. Not served in ClassRuntime: it chooses an
-   * environment, and a ClassRuntime already names its own.
+   * Where it is best placed; a preference, not a limit. Not supported in ClassRuntime: it chooses
+   * an environment, and a ClassRuntime already names its own.
    */
   readonly locality?: Locality;
 }

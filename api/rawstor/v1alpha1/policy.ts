@@ -25,11 +25,11 @@ export interface StoragePolicy {
   readonly locality?: Locality;
   /** Targets that may be used, by their labels. Default: all. */
   readonly selector?: LabelSelector;
-  /** Checksum of each block of 4 KiB. Immutable. Default Xxh3. None is not served yet. */
+  /** Checksum of each block of 4 KiB. Immutable. Default Xxh3. None is not supported yet. */
   readonly checksum?: Checksum;
   /**
    * Compression before encryption; with mode Immutable only. Immutable. Default None. Lz4 is not
-   * served yet.
+   * supported yet.
    */
   readonly compression?: Compression;
   /** Encryption by the client. Immutable. Default: none. */
@@ -102,7 +102,7 @@ export interface Redundancy {
    */
   readonly copies?: Int32;
   /**
-   * Data shards of erasure coding. Not served yet: setting it stalls the object with reason
+   * Data shards of erasure coding. Not supported yet: setting it stalls the object with reason
    * Unsupported.
    *
    * @minimum 2
@@ -110,7 +110,7 @@ export interface Redundancy {
    */
   readonly dataShards?: Int32;
   /**
-   * Parity shards of erasure coding. Not served yet: setting it stalls the object with reason
+   * Parity shards of erasure coding. Not supported yet: setting it stalls the object with reason
    * Unsupported.
    *
    * @minimum 1

@@ -103,7 +103,7 @@ describe.each(kinds)("$kind", ({ crd, table, unserved }) => {
     expect(others).toEqual([]);
     const asWritten = `spec.${path.replaceAll("[]", "[0]")}`;
     expect(asWritten.startsWith(told ?? "nothing was refused")).toBe(true);
-    expect(explainField(told ?? "", { served: table, unserved })).toBe("not served yet");
+    expect(explainField(told ?? "", { served: table, unserved })).toBe("not supported yet");
   });
 
   it("refuses none of the fields in its table", () => {

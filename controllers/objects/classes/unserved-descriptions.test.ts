@@ -78,7 +78,7 @@ describe.each([
   ["S3Bucket", "s3buckets.rawstor.io", s3.BUCKET_SERVED],
   ["S3Key", "s3keys.rawstor.io", s3.KEY_SERVED],
 ])("the CRD of %s", (kind, crdName, served) => {
-  it("describes exactly the refused fields as not served", () => {
+  it("describes exactly the refused fields as not supported", () => {
     const fields = readSpecFields(crdName);
     const outermost = (some: readonly Field[]): readonly string[] =>
       some
@@ -87,7 +87,7 @@ describe.each([
     const refused = fields.filter(
       ({ path }) => !served.some((entry) => contains(entry, path) || contains(path, entry)),
     );
-    const marker = new RegExp(`Not served (yet|in ${kind}):`);
+    const marker = new RegExp(`Not supported (yet|in ${kind}):`);
     const described = fields.filter(({ schema }) => marker.test(schema.description ?? ""));
     expect(outermost(described)).toEqual(outermost(refused));
   });
@@ -97,14 +97,14 @@ describe.each([
  * The description must give a reason after the colon. Saying that the field stalls the object is no
  * reason, because every unsupported field does.
  */
-const WITH_REASON = /not served( yet| (in|on|with) [^:.]+)?: (?!setting it)(\S+ ){4,}/i;
+const WITH_REASON = /not supported( yet| (in|on|with) [^:.]+)?: (?!setting it)(\S+ ){4,}/i;
 
 describe.each(["opackages", "classruntimes", "odgmcollections", "environments"])("%s", (plural) => {
-  it("gives a reason for every field and value that it describes as not served", () => {
+  it("gives a reason for every field and value that it describes as not supported", () => {
     const withoutReason = readSpecFields(`${plural}.oaas.io`).flatMap(({ path, schema }) =>
       (schema.description ?? "")
         .split(". ")
-        .filter((sentence) => /Not served|not served (yet|in|on|with)\b/.test(sentence))
+        .filter((sentence) => /Not supported|not supported (yet|in|on|with)\b/.test(sentence))
         .filter((sentence) => !WITH_REASON.test(sentence))
         .map((sentence) => `${path}: ${sentence}`),
     );
@@ -125,7 +125,9 @@ describe.each<[string, (spec: never) => readonly Problem[], boolean]>([
         return unsupportedValues(spec as never).some((problem) => contains(at, problem.path));
       };
       const sentences = (schema.description ?? "").split(". ");
-      const restrictions = sentences.filter((sentence) => /not served|need/.test(sentence)).join();
+      const restrictions = sentences
+        .filter((sentence) => /not supported|need/.test(sentence))
+        .join();
       return ((schema.items ?? schema).enum ?? [])
         .filter(isRefused)
         .map((value) => ({ path, value, isDescribed: restrictions.includes(value) }));

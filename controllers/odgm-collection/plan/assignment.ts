@@ -213,7 +213,7 @@ function refusedLoss(
   if (wanted.shardType === "Basic" && leaving.length > 0) {
     const last = Math.max(...leaving.map((member) => member.ordinal));
     const message =
-      `member ${last} holds partitions and moving those of Basic is not served yet; ` +
+      `member ${last} holds partitions and moving those of Basic is not supported yet; ` +
       `set it to at least ${last + 1}`;
     return { kind: "refused", path: "nodes", message };
   }

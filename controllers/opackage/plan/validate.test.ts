@@ -420,7 +420,7 @@ it("tells faults of a flow with their place", () => {
   ]);
 });
 
-describe("values that are legal and not served yet", () => {
+describe("values that are legal and not supported yet", () => {
   const deployed = (
     cls: Partial<NonNullable<OPackageSpec["classes"]>[number]>,
     deployment: Partial<NonNullable<OPackageSpec["deployments"]>[number]> = {},

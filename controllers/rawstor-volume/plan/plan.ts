@@ -368,7 +368,7 @@ function invalid(volume: ObservedVolume, effective: EffectiveRawstorVolume): Pro
   ];
   for (const [isServed, field, values] of unserved) {
     if (isServed) continue;
-    const message = `this value is not served yet; served: ${values}`;
+    const message = `this value is not supported; supported: ${values}`;
     return { reason: REASONS.Unsupported, path: `spec.${field}`, message };
   }
   const bytes = wantedBytes(volume);

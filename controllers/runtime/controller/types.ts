@@ -384,7 +384,9 @@ export interface Controller<
   readonly permissions: readonly PermissionRule[];
   /** The supported fields of spec. Any other field that is set is refused as `Unsupported`. */
   readonly served?: FieldTable;
-  /** Fields of spec that exist but are not served yet. Any other field is reported as misspelt. */
+  /**
+   * Fields of spec that exist but are not supported yet. Any other field is reported as misspelt.
+   */
   readonly unserved?: FieldTable;
   /** Supported fields that are disabled; see {@link refuseFields}. */
   readonly gated?: { readonly paths: readonly string[]; readonly message: string };

@@ -7,8 +7,8 @@ const unserved = ["classes[].references", "weight"];
 
 describe("why a field is refused", () => {
   it.each([
-    ["spec.weight", "not served yet"],
-    ["spec.classes[3].references[0].name", "not served yet"],
+    ["spec.weight", "not supported yet"],
+    ["spec.classes[3].references[0].name", "not supported yet"],
     ["spec.replcias", "unknown field; did you mean replicas?"],
     ["spec.Replicas", "unknown field; did you mean replicas?"],
     ["spec.classes[1].functons", "unknown field; did you mean functions?"],
@@ -19,7 +19,7 @@ describe("why a field is refused", () => {
   });
 
   it("says less for a kind whose other fields are not told", () => {
-    expect(explainField("spec.colour", { served })).toBe("not served yet");
+    expect(explainField("spec.colour", { served })).toBe("not supported yet");
     expect(explainField("spec.replica", { served })).toMatch(/did you mean replicas/);
   });
 });

@@ -1,5 +1,5 @@
 // Explains why a field that `findUnsupported` found is refused: either the kind has the field and
-// it is not served yet, or there is no such field, usually because it is misspelt. Pure.
+// it is not supported yet, or there is no such field, usually because it is misspelt. Pure.
 
 import type { FieldTable } from "./unsupported.ts";
 
@@ -13,9 +13,10 @@ export interface KnownFields {
 /** Returns the reason as text to follow `path: `. `path` comes from `findUnsupported`. */
 export function explainField(path: string, { served, unserved }: KnownFields): string {
   const entry = path.replace(/^spec\./, "").replaceAll(/\[\d+\]/g, "[]");
-  if (unserved?.some((known) => covers(known, entry)) === true) return "not served yet";
+  if (unserved?.some((known) => covers(known, entry)) === true) return "not supported yet";
   const near = nearest(entry, [...served, ...(unserved ?? [])]);
-  const reason = unserved === undefined && near === undefined ? "not served yet" : "unknown field";
+  const reason =
+    unserved === undefined && near === undefined ? "not supported yet" : "unknown field";
   return near === undefined ? reason : `${reason}; did you mean ${near}?`;
 }
 

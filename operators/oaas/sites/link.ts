@@ -140,7 +140,7 @@ export class Link {
       return { reason: REASONS.Revoked, message: `its cluster was given up; ${fix}` };
     }
     if (environment.spec.remoteNamespace !== undefined) {
-      return { reason: REASONS.Unsupported, message: "spec.remoteNamespace: not served yet" };
+      return { reason: REASONS.Unsupported, message: "spec.remoteNamespace: not supported yet" };
     }
     if (this.#options.obeyedHub() === this.#options.clusterUid) return undefined;
     const fix = `to make it the hub, delete its ConfigMap ${SITE_CONFIG_MAPS.hub}`;

@@ -91,7 +91,7 @@ export function answerEvent(member: Member, call: DataCall, respond: Responder):
   if (lead.kind !== "here") {
     return toLeader(member, { call, collection, partition: ownerPartition, lead }, respond);
   }
-  if (events === undefined) throw refuse("UNSUPPORTED", `events of ${name} are not served`);
+  if (events === undefined) throw refuse("UNSUPPORTED", `events of ${name} are not supported`);
   const refusal = object === undefined ? undefined : collection.refusalAt(shard, object);
   if (refusal !== undefined) throw refusal;
   events.run(command, (failure) => {

@@ -140,7 +140,7 @@ describe("ODGM_COLLECTION", () => {
     { given: [{ name: "a", options: { mst_sync_interval: 5 } }], want: /must be a string/ },
     {
       given: [{ name: "a", invocations: { fn_routes: { f: { url: "wasm://f" } } } }],
-      want: /fn_routes\.f: WASM functions are not served/,
+      want: /fn_routes\.f: WASM functions are not supported/,
     },
     { given: [{ name: "a" }, { name: "a" }], want: /collection a is named twice/ },
   ];

@@ -223,7 +223,7 @@ function parseFunctions(value: unknown, path: string) {
     const url = asText(item["url"] ?? "", `${at}.url`);
     const wasm = item["wasm_module_url"];
     if (url.startsWith("wasm://") || (wasm !== undefined && wasm !== null)) {
-      throw new CollectionsError(`${at}: WASM functions are not served`);
+      throw new CollectionsError(`${at}: WASM functions are not supported`);
     }
     const protocol = asProtocol(item["protocol"] ?? "Grpc", `${at}.protocol`);
     return {

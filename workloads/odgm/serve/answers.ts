@@ -122,7 +122,10 @@ export function responseOf(
     case "condition-failed":
       return encodeFailedCondition(outcome.key);
     case "crdt-merge":
-      throw refuse("CRDT_UNSUPPORTED", `entry "${outcome.key}": merging CRDT maps is not served`);
+      throw refuse(
+        "CRDT_UNSUPPORTED",
+        `entry "${outcome.key}": merging CRDT maps is not supported`,
+      );
     case "entry-missing": {
       const object = `class ${at.collection.name}: object "${at.id}" does not exist`;
       const text =

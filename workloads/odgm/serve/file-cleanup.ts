@@ -78,7 +78,7 @@ async function cleanUp(
   await eraseLateBlobs(folder, { owner, nowMs: nowMs() }, () => scanReferences(scanned, { nowMs }));
   if (store?.deleteUnusedAfterDays === undefined || !isDue) return false;
   if (spec.sites.length > 1) {
-    throw new Error("files.deleteUnusedAfterDays is not served for a class with several sites");
+    throw new Error("files.deleteUnusedAfterDays is not supported for a class with several sites");
   }
   const scan = await scanReferences(scanned, { nowMs });
   const keptMs = store.deleteUnusedAfterDays * DAY_MS;

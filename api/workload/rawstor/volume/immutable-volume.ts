@@ -55,9 +55,9 @@ export function immutablePolicyProblem(
     [chunkSize === "Whole", "chunkSize", whole],
     [targets <= 1, "distribution.targets", whole],
     [locality === "None", "locality", "mode Immutable has no node: remove this field"],
-    [compression !== "Lz4", "compression", "this value is not served yet; served: None, Zstd"],
-    [checksum === "Xxh3", "checksum", "this value is not served yet; served: Xxh3"],
-    [redundancy.kind === "copies", "redundancy.dataShards", "not served yet: set copies"],
+    [compression !== "Lz4", "compression", "this value is not supported; supported: None, Zstd"],
+    [checksum === "Xxh3", "checksum", "this value is not supported; supported: Xxh3"],
+    [redundancy.kind === "copies", "redundancy.dataShards", "not supported yet: set copies"],
   ];
   const broken = rules.find(([isMet]) => !isMet);
   return broken && { path: broken[1], message: broken[2] };

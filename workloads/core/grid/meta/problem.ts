@@ -11,5 +11,5 @@ export function invalid(message: string): SpecProblem {
 
 /** The problem of a valid generation that this release cannot serve. */
 export function unsupported(what: string): SpecProblem {
-  return { reason: "UNSUPPORTED", message: `${what} is not served` };
+  return { reason: "UNSUPPORTED", message: `${what} is not supported` };
 }
