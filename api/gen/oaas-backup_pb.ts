@@ -349,7 +349,8 @@ export type ExportEnd = Message<"oaas.ExportEnd"> & {
   pendingCalls: bigint;
 
   /**
-   * The highest version of any deleted object that the partition has purged. Only with `with_calls`.
+   * The highest version of any deleted object that the partition has purged. Only with
+   * `with_calls`.
    *
    * @generated from field: uint64 version_floor = 6;
    */
@@ -790,7 +791,7 @@ export const Backup: GenService<{
     output: typeof ExportPartSchema;
   },
   /**
-   * A cut copies many partitions as of one instant; see docs/design/backups.md. PrepareCut lists
+   * A cut copies many partitions as of one instant; see docs/design/objects.md. PrepareCut lists
    * the partitions that this member leads and could pin now. It changes nothing.
    *
    * @generated from rpc oaas.Backup.PrepareCut

@@ -561,7 +561,8 @@ export const AppliedBatchSchema: GenMessage<AppliedBatch> = /*@__PURE__*/
   messageDesc(file_oaas_stream, 14);
 
 /**
- * Answered when a durable change has given the object another stamp, or shortly before the deadline.
+ * Answered when a durable change has given the object another stamp, or shortly before the
+ * deadline.
  *
  * @generated from message oaas.AwaitVersionRequest
  */
@@ -623,7 +624,8 @@ export const AwaitVersionResponseSchema: GenMessage<AwaitVersionResponse> = /*@_
   messageDesc(file_oaas_stream, 16);
 
 /**
- * Answered when a durable change has touched the partition's indexes, or shortly before the deadline.
+ * Answered when a durable change has touched the partition's indexes, or shortly before the
+ * deadline.
  *
  * @generated from message oaas.AwaitIndexesRequest
  */
@@ -673,7 +675,8 @@ export type AwaitIndexesResponse = Message<"oaas.AwaitIndexesResponse"> & {
   mark: bigint;
 
   /**
-   * The keys of the queries that may have other results (workloads/core/grid/indexes/change-keys.ts).
+   * The keys of the queries that may have other results
+   * (workloads/core/grid/indexes/change-keys.ts).
    *
    * @generated from field: repeated fixed32 keys = 3;
    */
@@ -819,7 +822,8 @@ export type Reply = Message<"oaas.Reply"> & {
   more: boolean;
 
   /**
-   * Machine-readable reason of an error, such as WRONG_PARTITION, VERSION_MISMATCH, SHARD_NOT_READY.
+   * Machine-readable reason of an error, such as WRONG_PARTITION, VERSION_MISMATCH,
+   * SHARD_NOT_READY.
    *
    * @generated from field: string reason = 6;
    */
@@ -987,7 +991,7 @@ export const FailureDetailsSchema: GenMessage<FailureDetails> = /*@__PURE__*/
   messageDesc(file_oaas_stream, 23);
 
 /**
- * What a runner knows about the loss of its process. Source: docs/design/bad-calls.md.
+ * What a runner knows about the loss of its process. Source: docs/design/calls.md.
  *
  * @generated from message oaas.Crash
  */
@@ -1311,9 +1315,9 @@ export const Method = {
   CLOSE_SESSION: 18,
 
   /**
-   * Between two partitions of a collection one of which takes slots over from the other, from leader
-   * to leader, or of Mst from replica to replica; the request is a GroupMessage, the response what
-   * came of it. Refused on DataStream.
+   * Between two partitions of a collection one of which takes slots over from the other, from
+   * leader to leader, or of Mst from replica to replica; the request is a GroupMessage, the
+   * response what came of it. Refused on DataStream.
    *
    * @generated from enum value: METHOD_MOVE_SLOTS = 19;
    */
@@ -1354,7 +1358,8 @@ export const Method = {
   LIST_STEPS: 24,
 
   /**
-   * A gateway's long poll at the leader of an object; see AwaitVersionRequest. Refused on DataStream.
+   * A gateway's long poll at the leader of an object; see AwaitVersionRequest. Refused on
+   * DataStream.
    *
    * @generated from enum value: METHOD_AWAIT_VERSION = 25;
    */
@@ -1459,7 +1464,8 @@ export const Method = {
   RELEASE: 41,
 
   /**
-   * A gateway's long poll at the leader of a partition; see AwaitIndexesRequest. Refused on DataStream.
+   * A gateway's long poll at the leader of a partition; see AwaitIndexesRequest. Refused on
+   * DataStream.
    *
    * @generated from enum value: METHOD_AWAIT_INDEXES = 44;
    */

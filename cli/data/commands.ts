@@ -1,4 +1,4 @@
-// The commands that move objects as JSON lines; see docs/guides/export.md.
+// The commands that move objects as JSON lines; see docs/guides/backups.md.
 import type { Command } from "commander";
 
 import type { ExportOptions } from "./export.ts";

@@ -36,6 +36,13 @@ export function readBlocks(markdown: string): readonly Block[] {
   return blocks;
 }
 
+/** The section with this heading of level 2, up to the next one. Throws if there is none. */
+export function sectionOf(markdown: string, heading: string): string {
+  const section = markdown.split(/^(?=## )/m).find((text) => text.startsWith(`## ${heading}\n`));
+  if (section === undefined) throw new Error(`the guide has no section "${heading}"`);
+  return section;
+}
+
 /** Commands of a block, and what the guide says they print, if it says so. */
 export interface Step {
   readonly block: Block;

@@ -74,11 +74,11 @@ it("the fan-out of workflows.md makes more calls than one workflow may, each onc
 
 it.each([
   ["workflows", "booking", "only an approved booking is confirmed"],
-  ["queries", "ticket", "unpaid tickets are found by their day"],
+  ["data", "ticket", "unpaid tickets are found by their day"],
   ["webhooks", "invoice", "a signed payment counts once"],
-  ["workflow-changes", "trial", "only a new trial is welcomed, and both end"],
+  ["workflows", "trial", "only a new trial is welcomed, and both end"],
 ])(
-  "oaas test passes the class and the test of %s.md",
+  "oaas test passes the class and the test of %s.md: %s",
   async (page, name, title) => {
     const guide = await readFile(join(ROOT, `docs/guides/${page}.md`), "utf8");
     for (const { info, text } of readBlocks(guide)) {

@@ -1,4 +1,5 @@
-// docs/guides/files.md under `oaas dev`: its files are the project, and Chromium shows its page.
+// "Files" of docs/guides/data.md under `oaas dev`: its blocks are the project, and Chromium shows
+// its page.
 import { once } from "node:events";
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
@@ -9,7 +10,7 @@ import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 import { build } from "esbuild";
 
 import { devTokenOf } from "#cli/dev/dev-token.ts";
-import { readBlocks } from "#hack/operator/guide.ts";
+import { readBlocks, sectionOf } from "#hack/operator/guide.ts";
 import { link, makeFolder, ROOT, writeFiles } from "#test/integration/cli/project-folder.ts";
 import { Chromium, CHROMIUM_SKIP_REASON, type Page } from "#test/support/chromium.ts";
 import { freePort } from "#test/support/free-ports.ts";
@@ -45,7 +46,7 @@ async function startDev(): Promise<void> {
 beforeAll(async () => {
   [folder, port] = [await makeFolder(), await freePort()];
   await once(site.listen(0, "127.0.0.1"), "listening");
-  const guide = (await readFile(join(ROOT, "docs/guides/files.md"), "utf8"))
+  const guide = sectionOf(await readFile(join(ROOT, "docs/guides/data.md"), "utf8"), "Files")
     .replace("http://127.0.0.1:3000", siteUrl())
     .replace("http://localhost:8080", gatewayUrl());
   const texts = Object.fromEntries(readBlocks(guide).map(({ info, text }) => [info, text]));

@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import { filesOf, readBlocks, stepsOf } from "#hack/operator/guide.ts";
+import { filesOf, readBlocks, sectionOf, stepsOf } from "#hack/operator/guide.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { installPackage } from "#test/support/installed-package.ts";
 import { OaasDev, SHELL_ENV } from "#test/support/oaas-dev.ts";
@@ -31,10 +31,10 @@ beforeAll(async () => {
   await mkdir(folder);
   await installPackage(folder, "oaas");
   port = await freePort();
-  const pages = ["first-class", "projects"].map((name) =>
-    readFile(join(ROOT, `docs/guides/${name}.md`), "utf8"),
-  );
-  guide = (await Promise.all(pages)).join("\n").replaceAll("localhost:8080", `localhost:${port}`);
+  const tutorial = await readFile(join(ROOT, "docs/guides/first-class.md"), "utf8");
+  const projects = await readFile(join(ROOT, "docs/guides/projects.md"), "utf8");
+  const pages = [tutorial, sectionOf(projects, "Settings"), sectionOf(projects, "Who may call")];
+  guide = pages.join("\n").replaceAll("localhost:8080", `localhost:${port}`);
 });
 
 afterAll(async () => {

@@ -1,5 +1,5 @@
 // The journal of a store's index, as gateways and the operator both see it: the names of its
-// volumes, and its part of the admin API. See docs/design/s3-journal.md.
+// volumes, and its part of the admin API. See docs/design/s3.md.
 
 /** A volume holds changes, a part of a checkpoint, or nothing, to keep room for the others. */
 export type JournalRole = "changes" | "checkpoint" | "reserve";

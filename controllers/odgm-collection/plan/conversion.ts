@@ -1,4 +1,4 @@
-// The conversion of a Basic collection to Raft; see docs/design/conversion.md. Each generation
+// The conversion of a Basic collection to Raft; see docs/design/collections.md. Each generation
 // marks one more partition, once the owner of the previous one reports a Raft group. The collection
 // stays Basic with one replica until the last partition is converted.
 import type {

@@ -1,6 +1,6 @@
 // The next step of a function that scales to zero, from its objects and its callers' reports. Pure.
 // Down: close the Service, hear from every caller again, remove the pods. Up: start a pod, open the
-// Service once it is ready. No call reaches a terminating pod (`docs/design/goals.md`).
+// Service once it is ready. No call reaches a terminating pod (`docs/design/nfr.md`).
 
 /**
  * The state of a gateway or data pod as a caller of one function. Times are on the operator's

@@ -1,6 +1,6 @@
 // Recovery and random writes on a volume of 1 TiB whose disks take 10 ms per sync and cold read.
-// docs/benchmarks/disks.md has the method. Each phase runs in a process and a folder of its own, so
-// that nothing of it outlasts its time limit.
+// docs/benchmarks/storage.md has the method. Each phase runs in a process and a folder of its own,
+// so that nothing of it outlasts its time limit.
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";

@@ -1,5 +1,5 @@
 // `npm run bench -- identity`: the cost of tokens and rules, and the gateway under a flood of bad
-// tokens. JSON lines on stdout, progress on stderr; docs/benchmarks/identity.md has the method.
+// tokens. JSON lines on stdout, progress on stderr; docs/benchmarks/classes.md has the method.
 // Exit code 1 if a target was missed.
 import { parseArgs } from "node:util";
 

@@ -1,5 +1,5 @@
 // `npm run bench -- live`: rooms on WebSockets, beside workerd's. JSON lines on stdout, progress on
-// stderr; docs/benchmarks/live.md has the method. Exit code 1 if a target was missed.
+// stderr; docs/benchmarks/classes.md has the method. Exit code 1 if a target was missed.
 import { parseArgs } from "node:util";
 
 import { assert } from "#api/base/index.ts";

@@ -1,5 +1,5 @@
 // Backups, splits, restarts and other operations on a class of millions of objects, under steady
-// calls. docs/benchmarks/scale.md has the method.
+// calls. docs/benchmarks/odgm.md has the method.
 import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 

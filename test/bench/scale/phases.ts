@@ -1,4 +1,4 @@
-// The operations that are measured. docs/benchmarks/scale.md describes them.
+// The operations that are measured. docs/benchmarks/odgm.md describes them.
 import { rm } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 

@@ -1,4 +1,4 @@
-// The recipes of docs/guides/identity-providers.md on the real gateway. The guide's Issuers become
+// The recipes of docs/guides/identity.md on the real gateway. The guide's Issuers become
 // routes as in the operator. Each URL is moved below one mock provider on loopback, which is
 // reached through mock proxies.
 import { generateKeyPairSync } from "node:crypto";
@@ -20,6 +20,7 @@ import { discoveryUrlOf } from "#api/workload/oaas/access/issuer-provider.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import { ISSUER_SERVED } from "#controllers/issuer/fields.ts";
 import { keysUrlOf } from "#controllers/issuer/plan.ts";
+import { readBlocks, sectionOf } from "#hack/operator/guide.ts";
 import { fetchDocument } from "#operators/oaas/issuers/documents.ts";
 import { issuerRoutes } from "#operators/oaas/issuers/routes.ts";
 import { ConnectProxy } from "#test/support/connect-proxy.ts";
@@ -36,9 +37,9 @@ import { explicitClass } from "./support/routes.ts";
 
 jest.setTimeout(120_000);
 
-const GUIDE = join(import.meta.dirname, "../../../docs/guides/identity-providers.md");
-const BLOCKS = [...readFileSync(GUIDE, "utf8").matchAll(/^```yaml\n(.*?)^```$/gms)].map(
-  ([, text = ""]) => parse(text) as object,
+const GUIDE = join(import.meta.dirname, "../../../docs/guides/identity.md");
+const BLOCKS = readBlocks(sectionOf(readFileSync(GUIDE, "utf8"), "Identity providers")).map(
+  ({ text }) => parse(text) as object,
 );
 /** In the guide, the rule follows its Issuer. */
 const RECIPES = BLOCKS.flatMap((block, at) => {

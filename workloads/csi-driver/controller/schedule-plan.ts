@@ -1,7 +1,7 @@
 // Decides which scheduled snapshot of one claim is created, and which are deleted. The snapshots
 // are the only state: each is named after the time at which it was due, and a new one is due later
 // than all that exist. So their order is that of their creation, whatever the clock does.
-// Source: docs/design/snapshot-schedules.md.
+// Source: docs/design/snapshots.md.
 import { latestDue, nextDue } from "#api/meta/cron.ts";
 import { REASONS } from "#api/meta/index.ts";
 

@@ -1,6 +1,6 @@
 // Creates and prunes the VolumeSnapshots that the annotations of claims ask for. Every replica of
 // the controller does so: they decide alike, and all steps are harmless to repeat.
-// Source: docs/design/snapshot-schedules.md.
+// Source: docs/design/snapshots.md.
 import { setImmediate as yieldTurn } from "node:timers/promises";
 
 import { LRUCache } from "lru-cache";

@@ -1,5 +1,5 @@
 // Stages and unstages a volume: its attachment to this node, its block device, and the one mount
-// from which the pods get theirs (docs/design/handover.md).
+// from which the pods get theirs (docs/design/volumes.md).
 import { errorMessage } from "#api/base/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 

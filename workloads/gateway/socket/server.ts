@@ -1,4 +1,4 @@
-// All WebSockets of one gateway (docs/design/sockets.md): their handshakes, one timer for their
+// All WebSockets of one gateway (docs/design/live.md): their handshakes, one timer for their
 // timeouts, and their shutdown.
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";

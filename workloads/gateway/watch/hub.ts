@@ -1,4 +1,4 @@
-// All watches of one gateway (docs/design/watches.md). The hub admits them within its limits,
+// All watches of one gateway (docs/design/live.md). The hub admits them within its limits,
 // groups them by object, request and caller, and drives their timeouts from one timer.
 import { hash } from "node:crypto";
 

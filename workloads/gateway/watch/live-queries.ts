@@ -1,4 +1,4 @@
-// Tells a watch when the queries of its last run may have other results (docs/design/watches.md).
+// Tells a watch when the queries of its last run may have other results (docs/design/live.md).
 //
 // Only the end of a run says what it has queried. So the gateway remembers the keys that have
 // changed lately, and a run takes a mark in them before it starts. The first answer of a poll

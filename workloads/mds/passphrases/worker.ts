@@ -1,4 +1,4 @@
-// Serves the requests to change a passphrase (docs/design/passphrases.md). A request covers every
+// Serves the requests to change a passphrase (docs/design/volumes.md). A request covers every
 // map that uses the same entry of the same Secret, also those that are retained or kept for their
 // snapshots, because its answer lets the user discard the previous passphrase. Every instance of
 // mds runs this without leader election.

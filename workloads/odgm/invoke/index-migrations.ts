@@ -1,4 +1,4 @@
-// Migrates the objects that an index waits for, each by an empty call. See docs/design/indexes.md.
+// Migrates the objects that an index waits for, each by an empty call. See docs/design/objects.md.
 import { create, toBinary } from "@bufbuild/protobuf";
 
 import { backoffMs, type CancelTimer } from "#api/base/index.ts";

@@ -1,5 +1,5 @@
 // The timer that builds and drops indexes until each partition has those of its generation. See
-// docs/design/indexes.md.
+// docs/design/objects.md.
 import type { CancelTimer, Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";

@@ -1,6 +1,6 @@
 /**
  * Delays the writes of one partition, so that a backup can pin it at the same instant as others.
- * To the partition's callers, a hold looks like a slow disk. See docs/design/backups.md.
+ * To the partition's callers, a hold looks like a slow disk. See docs/design/objects.md.
  */
 export interface WriteHold {
   /** True from {@link begin} to {@link end}. */

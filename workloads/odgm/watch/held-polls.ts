@@ -1,4 +1,4 @@
-// The long polls that the leader of one partition holds (docs/design/watches.md).
+// The long polls that the leader of one partition holds (docs/design/live.md).
 //
 // A shard reports a write when it is decided, which may be before it is durable. The report only
 // marks the object. Its polls are answered from the readable state once the write has settled.

@@ -1,4 +1,4 @@
-// The recent changes of one partition's indexes, for live queries (docs/design/watches.md).
+// The recent changes of one partition's indexes, for live queries (docs/design/live.md).
 //
 // A shard reports a write when it is decided. The journal publishes its keys once it has settled,
 // so a query that starts after a poll's answer sees every write in that answer.

@@ -1,5 +1,5 @@
 // Routes a gateway's request about one object to the object's leader, and bounds the requests that
-// wait there (docs/design/watches.md).
+// wait there (docs/design/live.md).
 import { fromBinary, type DescMessage, type MessageShape } from "@bufbuild/protobuf";
 
 import { NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";

@@ -1,5 +1,5 @@
 // Finds the layers of one target at startup, and creates and deletes them. chain.ts handles their
-// content. docs/design/layers.md describes the design.
+// content. docs/design/snapshots.md describes the design.
 import { randomBytes, randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";

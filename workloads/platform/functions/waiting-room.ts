@@ -50,7 +50,7 @@ interface Queue {
 /**
  * Calls of functions that scale to zero. Unless the function has just answered, its calls wait
  * until its Service accepts a new connection; one probe serves them all, and the wait is reported
- * to the operator. A call is retried only if it was not sent (`docs/design/goals.md`).
+ * to the operator. A call is retried only if it was not sent (`docs/design/nfr.md`).
  */
 export class WaitingRoom {
   readonly #use: FunctionUse;

@@ -1,5 +1,5 @@
 // The client of volumes of mode Immutable: it appends to new ones, seals them, and reads them
-// (docs/design/immutable-volumes.md).
+// (docs/design/s3.md).
 import { randomUUID } from "node:crypto";
 
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";

@@ -1,4 +1,4 @@
-// The keys of one client (docs/design/passphrases.md). It begins with a key that is derived from
+// The keys of one client (docs/design/s3.md). It begins with a key that is derived from
 // the passphrase, which needs nothing stored. Methods that make a random key or a new wrapping only
 // return its key check: the caller stores that and then adopts it, so no chunk gets a key that a
 // crash could lose.

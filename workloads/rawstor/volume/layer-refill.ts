@@ -1,5 +1,5 @@
 // Fills the layers of a current replica again after its target has refused them, because their
-// journal was damaged (docs/design/layers.md). The replica stays current: its live object is
+// journal was damaged (docs/design/snapshots.md). The replica stays current: its live object is
 // intact.
 import type { MapCopy, MapSnapshot, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { readyLayers, snapshotsMissingOn } from "#api/workload/rawstor/volume/volume-snapshots.ts";

@@ -1,7 +1,7 @@
 // The takeover, which runs whenever a client opens a volume and has obtained the lease. It fences
 // the previous client by installing a new epoch on the replicas, then resyncs the dirty regions,
 // where an interrupted write may have left the replicas different. If there are many, it leaves
-// them to resync.ts. See docs/design/takeover.md.
+// them to resync.ts. See docs/design/volumes.md.
 import {
   isReverting,
   knowsLaterRevert,

@@ -2,7 +2,7 @@
 //
 // One sample proves nothing: under overload, some innocent call is always running. So, as in a
 // profiler, each sample credits the running call with the time and the memory since the last one.
-// Source: docs/design/bad-calls.md.
+// Source: docs/design/calls.md.
 
 /** A call ends its process only after it has blocked for this long, whatever its timeout. */
 const BLOCKED_MS_MIN = 2_000;

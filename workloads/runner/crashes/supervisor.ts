@@ -2,7 +2,7 @@
 // container only after a growing pause, and the port would be closed meanwhile.
 //
 // Every pod pays for this process, so it imports neither the SDK nor the logger.
-// Source: docs/design/bad-calls.md.
+// Source: docs/design/calls.md.
 import { spawn, type ChildProcess } from "node:child_process";
 import { lookup } from "node:dns/promises";
 import { once } from "node:events";

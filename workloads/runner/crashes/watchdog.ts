@@ -3,7 +3,7 @@
 //
 // A sample interrupts arbitrary code, even Node's own. Unless that code will never continue, it
 // therefore does no I/O and runs no regular expression, which reading the text of a stack would.
-// Source: docs/design/bad-calls.md.
+// Source: docs/design/calls.md.
 import { url as debuggerUrl } from "node:inspector";
 import { getCallSites } from "node:util";
 import { getHeapStatistics } from "node:v8";

@@ -1,5 +1,5 @@
 // The change feed of an index: the effects of its committed batches, in their order. The journal
-// copies them to the store's disks. See docs/design/s3-journal.md.
+// copies them to the store's disks. See docs/design/s3.md.
 import type { IndexBatch } from "./port.ts";
 
 /** A point in the order of an index's batches. */

@@ -1,5 +1,5 @@
 // Ensures that all gateways of a store use the keys of one key check, which the index holds
-// (docs/design/passphrases.md). An index from a backup may hold an earlier check, or none. A
+// (docs/design/s3.md). An index from a backup may hold an earlier check, or none. A
 // gateway then puts back the one that it has, or that it finds in the journal's volumes.
 import { KEY_CHECK_KEY, PREFIX, STORE_KEY, TOKEN } from "#workloads/core/s3/layout/entries.ts";
 

@@ -1,4 +1,4 @@
-// Serves `spec.passphraseChange` (docs/design/passphrases.md). Every gateway that was started with
+// Serves `spec.passphraseChange` (docs/design/s3.md). Every gateway that was started with
 // it takes the steps, without an election: each is a conditional change of the key check.
 import { setTimeout as delay } from "node:timers/promises";
 

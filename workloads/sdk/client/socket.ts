@@ -1,4 +1,4 @@
-// One WebSocket to a gateway, from its handshake to its close (docs/design/sockets.md).
+// One WebSocket to a gateway, from its handshake to its close (docs/design/live.md).
 import type { ClientFrame, GatewayFrame, OpenFrame } from "#api/workload/oaas/calls/socket.ts";
 import {
   CHANNEL_NUMBER_BYTES,

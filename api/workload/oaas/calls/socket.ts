@@ -1,4 +1,4 @@
-// The WebSocket that carries all watches and streams of a client (docs/design/sockets.md).
+// The WebSocket that carries all watches and streams of a client (docs/design/live.md).
 //
 // A channel is one POST request and its response. Control frames are JSON texts. A binary frame
 // has the channel's number in four bytes, big-endian, and then bytes of the response's body.

@@ -1,5 +1,5 @@
 // Volumes of mode Immutable: one client appends to such a volume, and then it is sealed for good
-// (docs/design/immutable-volumes.md). The mode and the seal are features of the map, so an older
+// (docs/design/s3.md). The mode and the seal are features of the map, so an older
 // program cannot open the volume, the targets store both, and no correction of the map loses them.
 import type {
   EffectiveRawstorVolume,

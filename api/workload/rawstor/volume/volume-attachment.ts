@@ -1,6 +1,6 @@
 // The attachment of a volume: which node may use it. It outlives the lease, so that a restart of
 // the node's driver does not free the volume, and ends only by a detach or a revocation
-// (docs/design/handover.md). `changeMap` of volume-map.ts applies these changes.
+// (docs/design/volumes.md). `changeMap` of volume-map.ts applies these changes.
 import type { MapAttachment, RawstorMapSpec } from "../../../rawstor/v1alpha1/index.ts";
 import type { AttachmentId, AttachRefusal, AttachRequest } from "./attach-request.ts";
 import { isImmutable } from "./immutable-volume.ts";

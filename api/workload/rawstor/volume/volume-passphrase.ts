@@ -1,7 +1,7 @@
 // The changes of maps that give an encrypted volume another passphrase. The data key stays, and mds
 // wraps it anew. Each wrapping has a generation, by which the newest one wins wherever two meet: in
 // the map, on the targets, and after a restore of etcd. `changeMap` of volume-map.ts applies these
-// changes (docs/design/passphrases.md).
+// changes (docs/design/volumes.md).
 import type {
   MapEncryption,
   MapPassphraseChange,

@@ -1,5 +1,5 @@
 // The layout of a striped volume. The volume is cut into chunks, and chunk i lies in stripe
-// i mod N. Each stripe is a mirrored volume with its own RawstorMap (docs/design/stripes.md).
+// i mod N. Each stripe is a mirrored volume with its own RawstorMap (docs/design/volumes.md).
 import { utf8Encode } from "../../../base/index.ts";
 import { sha256Hex } from "../../../meta/index.ts";
 import type { MapStripe, RawstorMapSpec } from "../../../rawstor/v1alpha1/index.ts";

@@ -1,4 +1,4 @@
-// The phases that compare two sides in one run. docs/benchmarks/workflows.md has the method.
+// The phases that compare two sides in one run. docs/benchmarks/classes.md has the method.
 import type { Trial } from "./bed.ts";
 import { fanOut } from "./fan-out.ts";
 import { indexWrites } from "./index-writes.ts";

@@ -1,5 +1,5 @@
 // The shapes of the tokens of common identity providers, after their documentation. Ids and host
-// names are the examples of docs/guides/identity-providers.md.
+// names are the examples of docs/guides/identity.md.
 
 type Claims = Readonly<Record<string, unknown>>;
 

@@ -247,7 +247,7 @@ export class IndexDirector {
   /**
    * The objects that have had one state from one scan to the other. Equal versions prove that,
    * unless the restore has undone a write. An absent object may have existed in between. A split
-   * of a Raft partition can undo an expiry for a moment (docs/design/slots.md).
+   * of a Raft partition can undo an expiry for a moment (docs/design/collections.md).
    */
   #unchanged({ startMs, objects }: Scan, after: Scan): Known["unchanged"] {
     const overlaps = ({ endMs = Infinity }: Span): boolean => endMs >= startMs;

@@ -1,4 +1,4 @@
-// The keys by which a live query learns that a write may concern it (docs/design/watches.md).
+// The keys by which a live query learns that a write may concern it (docs/design/live.md).
 //
 // A query has equal values for the first fields of an index, and its key is their hash. A position
 // has the key of each of its prefixes. So an object that matches a query, before or after a write,

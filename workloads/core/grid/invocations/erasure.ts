@@ -1,4 +1,4 @@
-// The records and rules of erasure (docs/design/erasure.md).
+// The records and rules of erasure (docs/design/objects.md).
 //
 // A deleted object comes back with the next call that a workflow or a send makes, years later if
 // need be. So an erasure leaves a marker, which closes the id. Results have no index by object, so

@@ -1,4 +1,4 @@
-// The generations that convert a Basic collection to Raft; see docs/design/conversion.md.
+// The generations that convert a Basic collection to Raft; see docs/design/collections.md.
 //
 // A Basic partition is marked for conversion by naming its owner as its only founder. The shard
 // type of the collection changes after the last partition is marked and converted.

@@ -8,7 +8,7 @@
 //   recently. A client that was fenced therefore cannot read stale data.
 //
 // The caller (workloads/rawstor/volume) talks to the targets and to mds, and supplies the time.
-// docs/design/takeover.md describes the whole protocol.
+// docs/design/volumes.md describes the whole protocol.
 import { assertNever } from "#api/base/index.ts";
 
 import type {

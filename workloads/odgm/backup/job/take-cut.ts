@@ -1,4 +1,4 @@
-// Pins the partitions of several collections at one instant; see docs/design/backups.md.
+// Pins the partitions of several collections at one instant; see docs/design/objects.md.
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 

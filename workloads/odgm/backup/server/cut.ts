@@ -1,4 +1,4 @@
-// One member's part in a cut of one collection; see docs/design/backups.md.
+// One member's part in a cut of one collection; see docs/design/objects.md.
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { CancelTimer } from "#api/base/index.ts";

@@ -1,4 +1,4 @@
-// The leader's side of replacing objects; see docs/design/replace.md.
+// The leader's side of replacing objects; see docs/design/objects.md.
 import { create } from "@bufbuild/protobuf";
 
 import { assert, type CancelTimer, type Logger } from "#api/base/index.ts";

@@ -21,7 +21,7 @@ const HERE: Lead = { kind: "here" };
 /**
  * Hands over the data of retiring replicas of an Mst partition. The generation names them. They
  * serve reads, take no writes, and keep synchronizing until every remaining replica has all their
- * writes. A replica is never dropped just for being silent. See docs/design/merging.md.
+ * writes. A replica is never dropped just for being silent. See docs/design/replication.md.
  *
  * Each shard has one instance, which serves both the retiring and the remaining side.
  */

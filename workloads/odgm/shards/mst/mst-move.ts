@@ -51,7 +51,8 @@ export const HAND_OVER_MS = 2_000;
 /**
  * One Mst replica's part in a move of slots. The replicas of both partitions form a separate group
  * over the objects in these slots, in which the target's replicas pull from the source's. It uses
- * the normal synchronization, so the order of writes does not matter. See docs/design/slots.md.
+ * the normal synchronization, so the order of writes does not matter. See
+ * docs/design/collections.md.
  */
 export class MstMove {
   readonly id: number;
