@@ -4151,7 +4151,7 @@ spec:
                         x-kubernetes-list-type: atomic
                     required:
                       - name
-                  maxItems: 32
+                  maxItems: 96
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name

@@ -153,6 +153,7 @@ export function classRuntimeController(
     permissions: PERMISSIONS,
     served: CLASS_RUNTIME_SERVED,
     unserved: CLASS_RUNTIME_UNSERVED,
+    statusRecords: ["functions", "indexes", "methods", "nfr"],
     port,
     sources: [port, rules],
     defaults,

@@ -86,6 +86,7 @@ export function odgmGroupController({
     permissions: [],
     served: GROUP_SERVED,
     unserved: GROUP_UNSERVED,
+    statusRecords: ["sites"],
     port: { members, remote, clusterUid },
     defaults: undefined,
     observe: (key, reader, ports) => observeOdgmGroup(key, reader, ports, { restrictFunctionUrls }),

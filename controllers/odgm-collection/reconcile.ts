@@ -239,6 +239,7 @@ export function odgmCollectionController(
     permissions,
     served,
     unserved,
+    statusRecords: ["classes", "site"],
     port,
     defaults,
     observe: (key, reader, at) => observe(key, reader, at, defaults, memory),

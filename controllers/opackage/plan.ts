@@ -7,7 +7,7 @@ import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
 import { refusalOf, type Halt, type Problem } from "#controllers/objects/index.ts";
 
 import { unsupportedValues } from "./fields.ts";
-import { pathInPackage, renameProblems, withCode } from "./plan/code.ts";
+import { pathInPackage, renameProblems, takenNameProblems, withCode } from "./plan/code.ts";
 import type { DeploymentPlan } from "./plan/deployments.ts";
 import { gridProblems, planGrids, planSharedDeployments, type GridPlan } from "./plan/grids.ts";
 import { lineageOf } from "./plan/lineage.ts";
@@ -50,6 +50,7 @@ export function plan(seen: ObservedPackage): PackagePlan {
   const problems = [
     ...found,
     ...deployments.flatMap((deployment) => deployment.problems),
+    ...takenNameProblems(written),
     ...gridProblems(observed, deployments),
     ...renameProblems(observed),
     ...abandonedSiteProblems(observed),

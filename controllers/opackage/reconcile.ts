@@ -70,6 +70,7 @@ export function opackageController(sites: SiteSettings): AnyController {
     permissions: isLocalOnly ? [] : [READS_SOURCES],
     served: OPACKAGE_SERVED,
     unserved: OPACKAGE_UNSERVED,
+    statusRecords: ["remoteRuntimes"],
     port,
     defaults: undefined,
     observe: (key, reader) => {

@@ -407,7 +407,7 @@ export interface OPackageStatus extends StatusBase {
   /**
    * The deployments.
    *
-   * @maxItems 32
+   * @maxItems 96
    * @x-kubernetes-list-type map
    * @x-kubernetes-list-map-keys ["name"]
    */

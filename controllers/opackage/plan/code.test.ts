@@ -36,6 +36,27 @@ describe("a class with code", () => {
     ]);
   });
 
+  it("gets no second deployment beside one that misspells the class", () => {
+    const { halt, deployments } = planOf({
+      classes: [{ name: "Cart", code }],
+      deployments: [{ name: "cart", class: "Crat" }],
+    });
+    expect(deployments.map(({ deployment }) => deployment.name)).toEqual(["cart"]);
+    expect(halt).toMatchObject({ kind: "refused", reason: "Invalid" });
+    expect(halt?.message).toMatch(/^spec.deployments\[0\].class: there is no class \S*Crat/);
+  });
+
+  it.each([
+    { other: { name: "Note" }, written: [{ name: "cart", class: "Note" }] },
+    { other: { name: "CART", code }, written: [] },
+  ])("is refused if $other.name has the name of its deployment", ({ other, written }) => {
+    const classes = [other, { name: "Cart", code }];
+    const { problems, deployments } = planOf({ classes, deployments: written });
+    expect(deployments).toHaveLength(1);
+    expect(problems).toMatchObject([{ reason: "Invalid", path: "spec.classes[1]" }]);
+    expect(problems[0]?.message).toContain(`cart is taken for class ${other.name}`);
+  });
+
   it("keeps the deployment that the user wrote, and bindings name its methods", () => {
     const { problems, deployments } = planOf({
       classes: [{ name: "Cart", code, functions: [{ name: "add", access: "Internal" }] }],

@@ -33,7 +33,7 @@ export function withCode(spec: OPackageSpec): OPackageSpec {
     ...spec,
     classes: classes.map((cls) => withBindings(cls, functions)),
     functions: [...functions, ...classes.flatMap(codeFunctions)],
-    deployments: [...deployments, ...classes.flatMap((cls) => ownDeployment(cls, deployments))],
+    deployments: [...deployments, ...classes.flatMap((cls) => ownDeployment(cls, spec))],
   };
 }
 
@@ -48,7 +48,7 @@ export function pathInPackage(written: OPackageSpec, path: string): string {
   const isFunction = list === "functions";
   const appended = Number(index) - (written[isFunction ? "functions" : "deployments"]?.length ?? 0);
   const sources = (written.classes ?? []).flatMap((cls, i) =>
-    (isFunction ? codeFunctions(cls) : ownDeployment(cls, written.deployments ?? [])).map(() => i),
+    (isFunction ? codeFunctions(cls) : ownDeployment(cls, written)).map(() => i),
   );
   const source = appended < 0 ? undefined : sources[appended];
   if (source === undefined) return path;
@@ -79,12 +79,37 @@ function codeFunctions({ name, code }: OPackageClass): readonly FunctionSpec[] {
   return code === undefined ? [] : [{ name: codeFunctionName(name), provision: { code } }];
 }
 
-function ownDeployment(
-  { name, code }: OPackageClass,
-  deployments: readonly OPackageDeployment[],
-): readonly OPackageDeployment[] {
-  if (code === undefined || deployments.some((one) => one.class === name)) return [];
-  return [{ name: defaultDeploymentName(name), class: name }];
+function ownDeployment(cls: OPackageClass, spec: OPackageSpec): readonly OPackageDeployment[] {
+  if (!lacksDeployment(cls, spec) || rivalOf(cls, spec) !== undefined) return [];
+  return [{ name: defaultDeploymentName(cls.name), class: cls.name }];
+}
+
+function lacksDeployment({ name, code }: OPackageClass, spec: OPackageSpec): boolean {
+  return code !== undefined && !(spec.deployments ?? []).some((one) => one.class === name);
+}
+
+/** The class whose deployment already has the default name of this class's deployment. */
+function rivalOf(cls: OPackageClass, spec: OPackageSpec): string | undefined {
+  const name = defaultDeploymentName(cls.name);
+  const written = spec.deployments?.find((one) => one.name === name);
+  if (written !== undefined) return written.class;
+  const first = spec.classes?.find(
+    (one) => defaultDeploymentName(one.name) === name && lacksDeployment(one, spec),
+  );
+  return first === cls ? undefined : first?.name;
+}
+
+/** Refuses each class with code that gets no deployment because its default name is taken. */
+export function takenNameProblems(written: OPackageSpec): readonly Problem[] {
+  return (written.classes ?? []).flatMap((cls, i) => {
+    const rival = lacksDeployment(cls, written) ? rivalOf(cls, written) : undefined;
+    if (rival === undefined) return [];
+    const message =
+      `no deployment names class ${cls.name}, and its default name ` +
+      `${defaultDeploymentName(cls.name)} is taken for class ${rival}: list a deployment with ` +
+      `class: ${cls.name}`;
+    return [invalid(`spec.classes[${i}]`, message)];
+  });
 }
 
 /**

@@ -26,6 +26,14 @@ export interface StatusCause {
   readonly message: string;
 }
 
+/**
+ * A bound of the schema that a document exceeds. `path` has no indexes, as in `status.sites.name`.
+ * `keys` are the fields that identify an entry; a set has none.
+ */
+export type Excess =
+  | { readonly kind: "items" | "length"; readonly path: string; readonly max: number }
+  | { readonly kind: "duplicates"; readonly path: string; readonly keys: readonly string[] };
+
 /** The API server answered with an error status. `message` never holds values of Secrets. */
 export class ApiError extends PlatformError {
   override readonly name = "ApiError";
@@ -137,6 +145,43 @@ function unknownFieldsIn(message: string): readonly string[] {
   return [...message.matchAll(/\.(\S+): field not declared in schema/g)].map(
     ([, path]) => path ?? "",
   );
+}
+
+/** The bounds that a refused document exceeds, each once. */
+export function excessesOf({ causes, message }: ApiError): readonly Excess[] {
+  const bounds = causes.flatMap(({ field, reason, message: said }): Excess[] => {
+    const kind = BOUND_KINDS.get(reason);
+    // The wording differs between versions of Kubernetes, but the bound is the last number.
+    const max = /(\d+)\D*$/.exec(said)?.[1];
+    if (kind === undefined || max === undefined) return [];
+    return [{ kind, path: withoutIndexes(field), max: Number(max) }];
+  });
+  const unquoted = message.replaceAll(/"(?:[^"\\]|\\.)*"/g, "");
+  const duplicates = [...unquoted.matchAll(/ \.(\S+): duplicate entries for key \[(.*?)\]/g)].map(
+    ([, path = "", key = ""]): Excess => ({
+      kind: "duplicates",
+      path: withoutIndexes(path),
+      keys: key.match(/[^=,]+(?==)/g) ?? [],
+    }),
+  );
+  return [...new Map([...bounds, ...duplicates].map((one) => [one.kind + one.path, one])).values()];
+}
+
+const BOUND_KINDS: ReadonlyMap<string, "items" | "length"> = new Map([
+  ["FieldValueTooLong", "length"],
+  ["FieldValueTooMany", "items"],
+]);
+
+function withoutIndexes(path: string): string {
+  return path.replaceAll(/\[[^\]]*\]/g, "");
+}
+
+/** True if the server refused the values or the size of a document, and would do so again. */
+export function isContentRefused(error: unknown): error is ApiError {
+  if (!(error instanceof ApiError)) return false;
+  // Server-side apply and etcd answer with 500.
+  const isUnfit = /failed to create typed patch object|too large|larger than max/;
+  return [413, 422].includes(error.status) || (error.status === 500 && isUnfit.test(error.message));
 }
 
 /** Advice for the user on {@link ApiError.unknownFields} in a kind of this API group. */

@@ -7,11 +7,13 @@ import { isHeldBy } from "../kinds/decode.ts";
 import { exactDifferences, type Difference } from "../apply/match.ts";
 import type { Informers } from "../cache/informers.ts";
 import type { Client } from "../client/client.ts";
+import { excessesOf, isContentRefused } from "../client/errors.ts";
 import type { OwnWrites } from "../controller/own-writes.ts";
 import type { Outcome } from "../controller/types.ts";
 import { keyOf, type Kind, type Live } from "../kinds/kind.ts";
 import type { Metrics } from "../base/metrics.ts";
 import { SUMMARY } from "./failure.ts";
+import { fitStatus } from "./fit-status.ts";
 import { ownedPart, type Fields } from "./owned-part.ts";
 
 /** Settings of a {@link StatusWriter}; one per controller. */
@@ -44,7 +46,14 @@ export interface StatusWriteOptions {
   readonly outcome: Outcome["kind"] | undefined;
   /** Called before a write with the differing paths; returning false defers the write. */
   readonly mayWrite?: (paths: readonly string[]) => boolean;
+  /** The fields whose lists must not be shortened; see Controller.statusRecords. */
+  readonly records?: readonly string[] | undefined;
+  /** Called after a write with the paths that were cut to fit the schema, if there are any. */
+  readonly onCut?: (paths: readonly string[]) => void;
 }
+
+/** The server reports duplicates first and bounds afterwards, so a status may need two cuts. */
+const CUTS_MAX = 2;
 
 /** The result of a status write. `deferred`: the status differs, but `mayWrite` returned false. */
 export type StatusWritten = "written" | "equal" | "deferred";
@@ -58,12 +67,14 @@ export interface StatusDocument {
 /**
  * Writes status by server-side apply under its own field manager, at most once per pass, and not at
  * all if the status is unchanged. Conditions of other managers stay; our own fields that are no
- * longer set are removed.
+ * longer set are removed. A status that exceeds the schema's bounds is cut and sent again.
  */
 export class StatusWriter {
   readonly #options: StatusWriterOptions;
   /** The differences between a written status and the server's response, by uid; never empty. */
   readonly #accepted = new Map<string, { readonly content: string; readonly left: string }>();
+  /** The last status that had to be cut, by uid, so that an unchanged one is not sent again. */
+  readonly #cut = new Map<string, { readonly content: string; readonly status: unknown }>();
 
   constructor(options: StatusWriterOptions) {
     this.#options = options;
@@ -78,9 +89,12 @@ export class StatusWriter {
     status: StatusDocument,
     options: StatusWriteOptions,
   ): Promise<StatusWritten> {
-    const { kind, client, informers, metrics, controller, ownWrites } = this.#options;
+    const { kind, informers, metrics, controller, ownWrites } = this.#options;
+    const { uid } = live.metadata;
     // An undefined member is no difference.
-    const wanted: unknown = plain(status);
+    const given: unknown = plain(status);
+    const cut = this.#cut.get(uid);
+    const wanted = cut !== undefined && cut.content === contentHash(given) ? cut.status : given;
     const found = differencesOf(wanted, live);
     const content = found.length === 0 ? "" : contentHash(wanted);
     if (found.length === 0 || this.#wasAccepted(live, content, found)) {
@@ -89,30 +103,57 @@ export class StatusWriter {
     }
     const paths = (): readonly string[] => found.map((one) => `status.${one.path}`);
     if (options.mayWrite?.(paths()) === false) return "deferred";
-    const { name, namespace, uid } = live.metadata;
-    const resourceVersion = await this.#takeOver(live, options.signal);
-    const answer = await client.apply(
-      kind,
-      {
-        apiVersion: apiVersionOf(kind),
-        kind: kind.kind,
-        metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
-        status: wanted,
-      } as Parameters<Client["apply"]>[1],
-      {
-        fieldManager: `${this.#options.fieldManager}-status`,
-        subresource: "status",
-        expect: { uid, resourceVersion },
-        signal: options.signal,
-      },
-    );
-    const left = differencesOf(wanted, answer);
+    const { answer, sent } = await this.#applyFitting(live, wanted, options);
+    if (sent === given) this.#cut.delete(uid);
+    else this.#cut.set(uid, { content: contentHash(given), status: sent });
+    const left = differencesOf(sent, answer);
     if (left.length === 0) this.#accepted.delete(uid);
-    else this.#accepted.set(uid, { content, left: JSON.stringify(left) });
+    else this.#accepted.set(uid, { content: contentHash(sent), left: JSON.stringify(left) });
     ownWrites.wrote(informers, kind, answer, keyOf(live));
     const { outcome } = options;
     if (outcome !== undefined) this.#options.onWritten?.({ before: live, after: answer, outcome });
     return "written";
+  }
+
+  /** Applies the status, cut to the bounds that the server's refusals name. */
+  async #applyFitting(
+    live: Live,
+    wanted: unknown,
+    { signal, records = [], onCut }: StatusWriteOptions,
+  ): Promise<{ readonly answer: Live; readonly sent: unknown }> {
+    const { kind, client, fieldManager } = this.#options;
+    const { name, namespace, uid } = live.metadata;
+    const head = {
+      apiVersion: apiVersionOf(kind),
+      kind: kind.kind,
+      metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
+    };
+    const options = {
+      fieldManager: `${fieldManager}-status`,
+      subresource: "status",
+      expect: { uid, resourceVersion: await this.#takeOver(live, signal) },
+      signal,
+    } as const;
+    const paths: string[] = [];
+    for (let sent = wanted, cuts = 0; ; cuts += 1) {
+      try {
+        const object = { ...head, status: sent };
+        const answer = await client.apply(kind, object, options);
+        if (paths.length > 0) onCut?.([...new Set(paths)]);
+        return { answer, sent };
+      } catch (cause) {
+        if (cuts === CUTS_MAX || !isContentRefused(cause)) throw cause;
+        const fitted = fitStatus(sent, excessesOf(cause), records);
+        if (fitted === undefined) throw cause;
+        sent = fitted.status;
+        paths.push(...fitted.paths);
+      }
+    }
+  }
+
+  /** Our part of the live status. An apply without it would remove the stored fields. */
+  async storedFields(live: Live, signal: AbortSignal): Promise<Partial<StatusDocument>> {
+    return ((await this.#ownStatus(live, signal)) as Partial<StatusDocument> | undefined) ?? {};
   }
 
   /** Our part of the live status, with these conditions for Ready, Reconciling and Stalled. */
@@ -178,6 +219,7 @@ export class StatusWriter {
   /** Drops the state kept for a deleted object. */
   forget(uid: string): void {
     this.#accepted.delete(uid);
+    this.#cut.delete(uid);
   }
 
   #wasAccepted(live: Live, content: string, found: readonly Difference[]): boolean {

@@ -11,9 +11,10 @@ import { needsFinalizer, type Parent } from "../apply/stamp.ts";
 import type { Informers } from "../cache/informers.ts";
 import type { CacheReader } from "../cache/reader.ts";
 import type { Client } from "../client/client.ts";
+import { isContentRefused } from "../client/errors.ts";
 import { computeConditions, demanded } from "../conditions/conditions.ts";
 import { failureConditions, type Failure } from "../conditions/failure.ts";
-import type { StatusWriter } from "../conditions/status-writer.ts";
+import type { StatusDocument, StatusWriter } from "../conditions/status-writer.ts";
 import { explainForeignStatus, withoutUnknown } from "../conditions/unknown-status.ts";
 import { explainField } from "../fields/explain.ts";
 import { findUnsupported } from "../fields/unsupported.ts";
@@ -90,8 +91,8 @@ export type HeldFinalizer = Pick<
 >;
 
 const UNSUPPORTED_MAX = 8;
-/** The delay before the full status is retried when the CRD is too old for it. */
-const OLD_SCHEMA_RETRY_MS = 60_000;
+/** The delay before the full status is retried when the CRD is too old or too strict for it. */
+const FULL_STATUS_RETRY_MS = 60_000;
 /** The timeout of the framework's finalizer for children beyond the garbage collector's reach. */
 const CLEANUP_MS = 600_000;
 
@@ -211,6 +212,9 @@ export class Steps {
       outcome: outcome.kind,
       mayWrite: (paths: readonly string[]) =>
         edited || limits.mayWriteStatus(key, paths, changesReady),
+      records: this.spec.statusRecords,
+      onCut: (paths: readonly string[]) =>
+        teller.incompleteStatus(pass.live, `${paths.join(", ")}: cut to fit the schema`),
     };
     try {
       const written = await statusWriter.write(pass.live, status, options);
@@ -219,12 +223,55 @@ export class Steps {
       return written === "deferred" ? limits.statusWaitMs(key) : 0;
     } catch (cause) {
       const { group } = this.kind;
-      const known = withoutUnknown({ status, cause, group, previous, now });
-      if (known === undefined) throw explainForeignStatus(cause, this.kind);
+      const known =
+        withoutUnknown({ status, cause, group, previous, now }) ??
+        (await this.#conditionsOnly(pass.live, { status, outcome, cause }, signal));
       const written = await statusWriter.write(pass.live, known, options);
       if (written === "written") teller.conditions(pass.live, previous, known.conditions);
-      return OLD_SCHEMA_RETRY_MS;
+      return FULL_STATUS_RETRY_MS;
     }
+  }
+
+  /**
+   * The conditions of a refused status beside the stored fields, which may be the controller's
+   * memory. Those fields describe the new generation only if the pass was halted and so changed
+   * nothing. Throws `cause` unless the server refused the content.
+   */
+  async #conditionsOnly(
+    live: Live,
+    refused: {
+      readonly status: StatusDocument;
+      readonly outcome: Outcome;
+      readonly cause: unknown;
+    },
+    signal: AbortSignal,
+  ): Promise<StatusDocument> {
+    const { status, outcome, cause } = refused;
+    if (!isContentRefused(cause) || cause.unknownFields.length > 0) {
+      throw explainForeignStatus(cause, this.kind);
+    }
+    const message = `only the conditions of the status are current: ${failureTextOf(cause)}`;
+    this.#options.teller.incompleteStatus(live, message);
+    const stored = await this.#options.statusWriter.storedFields(live, signal);
+    if (outcome.kind === "refused" || outcome.kind === "held") {
+      const { observedGeneration, conditions } = status;
+      return { ...stored, observedGeneration, conditions };
+    }
+    const failing = {
+      type: types.RECONCILING,
+      status: "True",
+      reason: REASONS.ReconcileFailed,
+    } as const;
+    const isTold = status.conditions.some(({ type }) => type === types.RECONCILING);
+    const conditions = computeConditions({
+      drafts: isTold ? status.conditions : [...status.conditions, { ...failing, message }],
+      outcome,
+      previous: conditionsOf(live),
+      generation: status.observedGeneration,
+      now: this.now(),
+      escapeAnnotation: this.finalizer.escapeAnnotation,
+    });
+    return { ...stored, observedGeneration: stored.observedGeneration ?? 0, conditions };
   }
 
   /**

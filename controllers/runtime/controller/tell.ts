@@ -135,6 +135,12 @@ export class Teller {
     });
   }
 
+  /** Warns that the stored status lacks a part of what the controller computed. */
+  incompleteStatus(regarding: Live, note: string): void {
+    const reason = "StatusIncomplete";
+    this.#record(regarding, { type: "Warning", reason, action: "Reconcile", note });
+  }
+
   /** Records that the escape annotation removed a finalizer before its cleanup was complete. */
   abandoned(regarding: Live, note: string): void {
     this.#record(regarding, { type: "Warning", reason: "Abandoned", action: "Finalize", note });

@@ -407,6 +407,12 @@ export interface Controller<
    * in `Reconciling`, and only `computeStatus` ends `Ready=True`.
    */
   readonly keepsReady?: boolean;
+  /**
+   * The fields of the status that the controller reads back as its memory. A list that exceeds its
+   * `maxItems` is cut, with a Warning, unless it is in one of these fields. Then all stored fields
+   * stay as they are, and only the conditions are written.
+   */
+  readonly statusRecords?: readonly string[];
 
   /**
    * Reads everything that the pass needs, and writes nothing. Returns undefined if there is nothing

@@ -1,24 +1,16 @@
 // The part of the API server's validation that catches mistakes in a controller: the syntax of
-// labels and selectors, immutable fields, and fields that a kind does not have. Types, bounds and
-// CEL stay with the real server.
+// labels and selectors, immutable fields, fields that a kind does not have, and the values of a
+// status. Types, the bounds of a spec, and CEL stay with the real server.
 import type { KindId } from "#api/meta/index.ts";
 
 import { compileSelector, type LabelMatcher } from "../client/paths.ts";
 import { KINDS } from "../kinds/builtin.ts";
 import { kindId } from "../kinds/kind.ts";
 import { isLabelValue, isQualifiedName } from "../kinds/label-syntax.ts";
+import { duplicateKeys, statusCauses, type Schema } from "./fake-status-validation.ts";
 import type { Stored } from "./fake-storage.ts";
 import { sameJson, type Json } from "./json.ts";
 import { StatusError } from "./status-error.ts";
-
-/** The part of a structural schema that says which fields exist. `false` marks an absent one. */
-interface Schema {
-  readonly properties?: Readonly<Record<string, Schema | false>>;
-  readonly additionalProperties?: Schema | boolean;
-  readonly items?: Schema;
-  readonly "x-kubernetes-preserve-unknown-fields"?: boolean;
-  readonly "x-kubernetes-embedded-resource"?: boolean;
-}
 
 interface Crd {
   readonly spec: {
@@ -103,7 +95,7 @@ export class FakeSchemas {
     }
   }
 
-  /** Throws the server's answer to an apply with a field or a status that the kind lacks. */
+  /** Throws the server's answer to an apply with a field that the kind lacks, or a bad status. */
   checkApply(kind: KindId, subresource: string, body: unknown): void {
     if (subresource === "status" && this.#withoutStatus.has(kindId(kind))) {
       throw new StatusError(
@@ -113,11 +105,26 @@ export class FakeSchemas {
         {},
       );
     }
-    const path = undeclaredPath(body, this.#schemas.get(kindId(kind)) ?? true);
-    if (path === undefined) return;
-    const message = `failed to create typed patch object: ${path}: field not declared in schema`;
-    throw new StatusError(500, "", message);
+    const schema = this.#schemas.get(kindId(kind));
+    const path = undeclaredPath(body, schema ?? true);
+    if (path !== undefined) throw untypedPatch([`${path}: field not declared in schema`]);
+    const ofStatus = schema?.properties?.["status"];
+    if (subresource !== "status" || typeof ofStatus !== "object") return;
+    const { status, metadata } = body as Stored["object"];
+    const twice = duplicateKeys(status, ofStatus);
+    if (twice.length > 0) throw untypedPatch(twice);
+    const causes = statusCauses(status, ofStatus);
+    if (causes.length === 0) return;
+    const told = causes.map(({ field, message }) => `${field}: ${message}`).join(", ");
+    const message = `${kind.kind}.${kind.group} "${metadata.name}" is invalid: ${told}`;
+    const details = { name: metadata.name, group: kind.group, kind: kind.kind, causes };
+    throw new StatusError(422, "Invalid", message, details);
   }
+}
+
+function untypedPatch(errors: readonly string[]): StatusError {
+  const told = (errors.length === 1 ? errors : ["errors:", ...errors]).join("\n  ");
+  return new StatusError(500, "", `failed to create typed patch object: ${told}`);
 }
 
 function anyFields(properties: NonNullable<Schema["properties"]>): Schema {

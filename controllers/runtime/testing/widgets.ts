@@ -191,12 +191,17 @@ export interface RunningManager {
 
 /** Sets up the fake server, clock and manager for a test of a whole operator. */
 export function widgetWorld(
-  options: { readonly seed?: number; readonly streamingLists?: boolean } = {},
+  options: {
+    readonly seed?: number;
+    readonly streamingLists?: boolean;
+    readonly crds?: readonly object[];
+  } = {},
 ): WidgetWorld {
   const world = fakeWorld(options.seed);
   const server = new FakeApiServer({
     clock: world.clock,
     kinds: [WIDGET],
+    crds: options.crds,
     streamingLists: options.streamingLists ?? true,
   });
   const port: WidgetPort = { calls: [], fail: false };

@@ -1,5 +1,6 @@
 // The refusals that reveal mistakes in a controller.
 import { apiVersionOf, type KindId } from "#api/meta/index.ts";
+import { ApiError, excessesOf, isContentRefused } from "#controllers/runtime/client/errors.ts";
 import { objectPath } from "#controllers/runtime/client/paths.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 
@@ -12,14 +13,15 @@ async function apply(
   status: number,
   kind: KindId,
   content: { readonly metadata?: object; readonly spec?: object; readonly status?: object },
-): Promise<void> {
+): Promise<unknown> {
   const key = { namespace: s.namespace, name: kind.namespaced ? "one" : `${s.namespace}-one` };
   const path = objectPath(kind, key, content.status === undefined ? undefined : "status");
   const metadata = { ...content.metadata, name: key.name };
   const body = { apiVersion: apiVersionOf(kind), kind: kind.kind, ...content, metadata };
   const query = { fieldManager: "test", force: "true" };
-  await s.call(status, "PATCH", path, { type: "apply", body, query });
+  const answer = await s.call(status, "PATCH", path, { type: "apply", body, query });
   if (status < 300) s.log.pop();
+  return answer;
 }
 
 function template(app: string, restartPolicy = "Always"): object {
@@ -69,6 +71,27 @@ export const VALIDATION_CASES: readonly {
       await apply(s, 500, GIZMO, { spec: { unknown: 1 } });
       await apply(s, 201, GIZMO, { spec: { options: { unknown: "1" } } });
       await apply(s, 500, GIZMO, { status: { unknown: 1 } });
+    },
+  },
+  {
+    name: "a status beyond its schema, as the status writer reads the refusal",
+    async run(s) {
+      await apply(s, 201, GIZMO, { spec: {} });
+      const odd = { name: 'a] "b', words: ["x=", "x="] };
+      const rows = [
+        [500, [{ name: "a" }, { name: "a" }]],
+        [500, [odd]],
+        [500, [odd, { name: "a" }, { name: "a" }]],
+        [422, [{ name: "a" }, { name: "b" }, { name: "c" }]],
+        [422, [{ name: "a", words: ["1", "2", "12345"] }]],
+        [422, [{ name: "a", words: ["!"] }]],
+      ] as const;
+      for (const [status, parts] of rows) {
+        const body = await apply(s, status, GIZMO, { status: { parts } });
+        const error = new ApiError({ status, body, what: "apply" });
+        const excesses = excessesOf(error).map((one) => JSON.stringify(one));
+        s.log.push([isContentRefused(error), ...excesses.toSorted()]);
+      }
     },
   },
   {

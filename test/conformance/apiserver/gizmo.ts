@@ -60,9 +60,18 @@ const SPEC = {
   },
 };
 
+const WORD = { ...STRING, maxLength: 4, pattern: "^[^!]*$" };
+const WORDS = { type: "array", maxItems: 2, "x-kubernetes-list-type": "set", items: WORD };
+
 const STATUS = {
   type: "object",
   properties: {
+    parts: {
+      type: "array",
+      ...NAMED,
+      maxItems: 2,
+      items: { type: "object", required: ["name"], properties: { name: STRING, words: WORDS } },
+    },
     text: STRING,
     replicas: { type: "integer" },
     conditions: {
