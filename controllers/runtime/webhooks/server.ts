@@ -19,6 +19,8 @@ const KEEP_ALIVE_MS = 120_000;
 const CLOSE_MS = 5_000;
 /** The limit for the bodies of all requests in progress. */
 const HELD_BYTES_MAX = 64 * 2 ** 20;
+/** The API server opens one connection for each concurrent review, without a limit of its own. */
+const CONNECTIONS_MAX = 2_048;
 
 type Reply = readonly [status: number, body: object];
 
@@ -28,7 +30,7 @@ type Reply = readonly [status: number, body: object];
  */
 export class WebhookServer {
   readonly #server: Server;
-  readonly #connections = new AnonymousConnections();
+  readonly #connections = new AnonymousConnections(undefined, CONNECTIONS_MAX);
   readonly #routes: ReadonlyMap<string, Route>;
   /** Raised as a body arrives, and lowered when its request ends. */
   #heldBytes = 0;
@@ -43,6 +45,7 @@ export class WebhookServer {
       keepAliveTimeout: KEEP_ALIVE_MS,
     };
     this.#server = createServer(limits, (request, response) => {
+      response.once("close", this.#connections.use(request.socket));
       this.#respond(request, response).catch((cause: unknown) => {
         logger.warn("webhook request failed", { cause: errorMessage(cause) });
         response.destroy();
@@ -53,7 +56,7 @@ export class WebhookServer {
 
   /** Binds the port and returns it. Handshakes fail until {@link present} is called. */
   async listen({ host, port }: ListenAddress): Promise<number> {
-    await once(this.#server.listen(port, hostToBind(host)), "listening");
+    await once(this.#server.listen(port, hostToBind(host), CONNECTIONS_MAX), "listening");
     const address = this.#server.address();
     return typeof address === "object" && address !== null ? address.port : port;
   }

@@ -1,7 +1,10 @@
 // Tests webhooks against a real API server: first at a URL, beside the fake, and then installed.
 import { once } from "node:events";
+import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
@@ -35,7 +38,11 @@ import {
   CONFIGURATIONS,
   CRD,
 } from "#controllers/runtime/webhooks/registrations.ts";
+import { binaries } from "#hack/cluster/build/binaries.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";
+import { check } from "#hack/cluster/run.ts";
+import { hostRunner } from "#hack/cluster/run-host.ts";
+import { repositoryRoot } from "#hack/gen/generator.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { userOf } from "./support.ts";
@@ -289,6 +296,27 @@ describe("installed webhooks", () => {
     expect(response.statusCode).toBe(status);
   });
 
+  it("answer 400 reviews that are in progress at one replica", async () => {
+    const ca = Buffer.from((await signer()) ?? "", "base64");
+    const port = replicas.ready[0]?.port;
+    const peer = { host: "127.0.0.1", port, servername: "alarms-webhooks.default.svc", ca };
+    const headers = { expect: "100-continue" };
+    const review = JSON.stringify({
+      apiVersion: "apiextensions.k8s.io/v1",
+      kind: "ConversionReview",
+      request: { uid: "1", desiredAPIVersion: "example.io/v2", objects: [alarmV1("a", "@daily")] },
+    });
+    const open = Array.from({ length: 400 }, () =>
+      request({ ...peer, method: "POST", path: "/convert", headers, agent: false }),
+    );
+    await Promise.all(open.map((sent) => once(sent, "continue")));
+    const statuses = open.map(async (sent) => {
+      const [response] = (await once(sent.end(review), "response")) as [IncomingMessage];
+      return response.resume().statusCode;
+    });
+    expect(new Set(await Promise.all(statuses))).toEqual(new Set([200]));
+  }, 60_000);
+
   it("refuse no request while the CA rotates and the replicas restart", async () => {
     await replicas.stopAll();
     await server.client.delete(KINDS.Secret, secret);
@@ -319,4 +347,28 @@ describe("installed webhooks", () => {
     await Promise.all(writers);
     expect([...outcomes]).toEqual([3]);
   }, 120_000);
+
+  it("lose their conversion by the commands of the guide, which an apply alone cannot do", async () => {
+    const versions = ALARM_CRD.spec.versions.slice(1);
+    const retired = { ...ALARM_CRD, spec: { ...ALARM_CRD.spec, versions } };
+    await expect(server.client.apply(CRD, retired, AS)).rejects.toThrow("spec.conversion.strategy");
+    const guide = await readFile(join(repositoryRoot, "docs/guides/operator-webhooks.md"), "utf8");
+    const [, commands = ""] = /With the last spoke.*?```sh\n(.*?)```/s.exec(guide) ?? [];
+    const project = await mkdtemp(join(tmpdir(), "retired-conversion-"));
+    cleanups.push(() => rm(project, { recursive: true }));
+    await mkdir(join(project, "chart/generated/crds"), { recursive: true });
+    await writeFile(join(project, "chart/generated/crds/alarms.yaml"), JSON.stringify(retired));
+    const env = {
+      HOME: project,
+      KUBECONFIG: server.cluster.path,
+      PATH: `${dirname(binaries().path("kubectl"))}:/bin`,
+    };
+    await check(hostRunner, ["sh", "-ec", commands], { cwd: project, env });
+    await replicas.stopAll();
+    expect(await server.client.get(CRD, keyOf(ALARM_CRD))).toMatchObject({
+      spec: { conversion: { strategy: "None" }, versions: [{ name: "v2" }] },
+    });
+    const stored = await server.client.get(ALARM_V2, named("stored"));
+    expect(stored?.spec.schedule).toEqual({ cron: "@daily" });
+  }, 60_000);
 });
