@@ -117,6 +117,8 @@ describe("a project that is made in a clone", () => {
 
   it("has a chart that leaves out the CRDs, and keeps the namespace as text", async () => {
     const rendered = await shell("helm template chart --namespace 123 --set image=sites");
+    expect(rendered).toContain("kind: PodDisruptionBudget");
+    expect(rendered).toContain("topologySpreadConstraints");
     expect(rendered).not.toContain("CustomResourceDefinition");
     expect(new Set(rendered.match(/namespace: .*/g))).toEqual(new Set(['namespace: "123"']));
   });
