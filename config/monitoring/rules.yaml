@@ -163,9 +163,10 @@ spec:
             runbook_url: docs/runbooks/not-ready.md
         # An S3Store stands for its buckets and its segments, of which it can have thousands.
         # Packages and runtimes only repeat the condition of their collections.
+        # A disabled class has no data pods by intent.
         - alert: OaasRedundancyDegraded
           expr: |
-            max by (kind, namespace, name) (oaas_condition{type="FullyReplicated",kind!~"OPackage|ClassRuntime"} or rawstor_condition{type="Redundant",kind!="S3Bucket",namespace!="rawstor-s3"}) == 0
+            max by (kind, namespace, name) (oaas_condition{type="FullyReplicated",kind!~"OPackage|ClassRuntime",reason!="Disabled"} or rawstor_condition{type="Redundant",kind!="S3Bucket",namespace!="rawstor-s3"}) == 0
           for: 15m
           labels:
             severity: warning

@@ -23,14 +23,15 @@ if is("CallsFailing") then
 end
 -- Only these reasons condemn the current version. The others can come from one old or bad call.
 local condemns = { CodeChanged = true, FailureRate = true }
-if is("CallsFailing") and condemns[conditions.CallsFailing.reason] and ready.reason ~= "Suspended" then
+-- A suspended object that still serves is Ready, so this test comes first.
+if ready.reason == "Suspended" and not is("Stalled") then
+  health.status = "Suspended"
+elseif is("CallsFailing") and condemns[conditions.CallsFailing.reason] then
   health.status = "Degraded"
 elseif is("Ready") then
   health.status = "Healthy"
 elseif is("Stalled") then
   health.status = "Degraded"
-elseif ready.reason == "Suspended" then
-  health.status = "Suspended"
 elseif is("Reconciling") or waits[ready.reason] then
   health.status = "Progressing"
 else

@@ -79,6 +79,24 @@ describe("health", () => {
     expect(await healthOf(object)).toBe(want);
   });
 
+  describe.each(["OPackage", "ClassRuntime", "OdgmCollection", "OdgmBackup"])("of %s", (kind) => {
+    it.each([
+      ["True", [], "Suspended"],
+      ["False", [], "Suspended"],
+      ["True", [{ type: "CallsFailing", status: "True", reason: "FailureRate" }], "Suspended"],
+      ["False", [{ type: "Stalled", status: "True", reason: "Invalid" }], "Degraded"],
+    ])("that is suspended, with Ready=%s and %j, is %s", async (status, others, want) => {
+      const conditions = [{ type: "Ready", status, reason: "Suspended" }, ...others];
+      const object = {
+        apiVersion: "oaas.io/v1alpha1",
+        kind,
+        metadata: { generation: 1 },
+        status: { observedGeneration: 1, conditions },
+      };
+      expect((await healthOf(object)).split(" ")[0]).toBe(want);
+    });
+  });
+
   it("is known for every kind with conditions", () => {
     const folder = join(ROOT, "crds");
     const kinds = readdirSync(folder)

@@ -436,6 +436,24 @@ tests:
           - labels: '{alertname="OaasRedundancyDegraded",kind="S3Store"}'
             value: 1
 
+  - name: a disabled class raises no alert
+    interval: 1m
+    input_series:
+      - series: oaas_condition{kind="OdgmCollection",namespace="shop",name="off",type="Ready",reason="Disabled"}
+        values: 1x30
+      - series: oaas_condition{kind="OdgmCollection",namespace="shop",name="off",type="FullyReplicated",reason="Disabled"}
+        values: 0x30
+      - series: oaas_condition{kind="OdgmGroup",namespace="shop",name="off",type="FullyReplicated",reason="Disabled"}
+        values: 0x30
+      - series: oaas_condition{kind="OdgmCollection",namespace="shop",name="on",type="FullyReplicated",reason="WaitingForData"}
+        values: 0x30
+    promql_expr_test:
+      - expr: count by (alertname, name) (ALERTS)
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="OaasRedundancyDegraded",name="on"}'
+            value: 1
+
   - name: crowded replicas raise one alert for each collection
     interval: 1m
     input_series:
