@@ -20,6 +20,9 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: csi-controller
+      annotations:
+        # Cluster Autoscaler otherwise keeps the node of a pod with an emptyDir.
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: socket
     spec:
       serviceAccountName: csi-controller
       priorityClassName: system-cluster-critical

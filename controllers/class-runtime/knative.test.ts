@@ -108,6 +108,18 @@ describe("with the template Knative", () => {
     });
   });
 
+  it("scratch volumes are listed for Cluster Autoscaler, but cause no revision", async () => {
+    const safe = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
+    const listed = () => service()?.spec?.template.metadata?.annotations?.[safe];
+    await deploy();
+    const older = { spec: { template: { metadata: { annotations: { [safe]: null } } } } };
+    server.userPatch(KNATIVE_SERVICES, keyOf(service() ?? {}), older);
+    await advance();
+    expect(listed()).toBeUndefined();
+    await deploy({ image: "f:2" });
+    expect(listed()).toBe("oaas-tmp");
+  });
+
   it("a function without pods is down while data pods cannot reach Knative's ingress", async () => {
     const fail = async (failingConnections: readonly object[]): Promise<void> => {
       const key = keyOf(server.readAll(COLLECTIONS)[0] ?? {});

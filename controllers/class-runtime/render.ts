@@ -55,6 +55,7 @@ import {
   namespaceOf,
   runtimeLabels,
 } from "./render/names.ts";
+import { withScratch } from "./render/scratch.ts";
 import { withSleep } from "./render/sleep.ts";
 import { withTables } from "./render/tables.ts";
 import { TEMPLATES, type FunctionWorkload } from "./render/templates.ts";
@@ -183,7 +184,8 @@ function renderKnativeFunction(
   const { maxReplicas } = observed.runtime.spec.constraints ?? {};
   const { timeoutMs } = fn;
   const workload = { ...commonParts(observed, plan, fn, parts, defaults), timeoutMs, maxReplicas };
-  const template = parts ? revisionTemplate(workload, parts) : keptTemplate(fn.knative.live);
+  const kept = keptTemplate(fn.knative.live);
+  const template = parts ? withScratch(revisionTemplate(workload, parts), kept) : kept;
   return template === undefined ? [] : renderKnative(workload, template);
 }
 
@@ -223,6 +225,7 @@ function renderFunction(
     timeoutMs: drainTimeoutOf(callTimeoutOf(methodMs, fn.timeoutMs), source),
     scale: fn.scale,
     liveReplicas: live?.spec?.replicas,
+    liveTemplate: live?.spec?.template,
     hasAutoscaler: observed.autoscaled.has(deploymentName),
     hasForeignAutoscaler: observed.foreignAutoscaled?.has(deploymentName) === true,
     nodeSelector: plan.nodeSelector,

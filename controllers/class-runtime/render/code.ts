@@ -25,8 +25,10 @@ import { HASH_LABEL } from "../plan/replica-sets.ts";
 import { CHECK_CONTAINER } from "../plan/reports.ts";
 
 const SOURCE_VOLUME = "oaas-source";
-const COMPILED_VOLUME = "oaas-compiled";
-const RUNNER_VOLUME = "oaas-runner";
+/** The scratch volume for the compiled class. */
+export const COMPILED_VOLUME = "oaas-compiled";
+/** The scratch volume for the copy of the runner, in the pod of a class with its own image. */
+export const RUNNER_VOLUME = "oaas-runner";
 const INSTALL_CONTAINER = "install";
 const SOURCE_FILE = "class.ts";
 /** The gateway's Service declares this port as HTTP/2, so a service mesh keeps gRPC intact. */

@@ -2,6 +2,8 @@
 // pod. Edge survives the loss of a node, with a required spread of pods and a disruption budget.
 // Cloud adds autoscaling to Edge.
 
+import type { PodTemplateSpec } from "kubernetes-types/core/v1.js";
+
 import type { ContainerParts, PodSettings } from "#api/oaas/v1alpha1/index.ts";
 import { FUNCTION_PORTS, functionGraceSeconds } from "#api/workload/oaas/programs/function.ts";
 import { ANNOTATIONS, LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
@@ -34,6 +36,7 @@ import {
 } from "./container.ts";
 import { withSource, type PodSource } from "./code.ts";
 import type { FunctionChildKind } from "./names.ts";
+import { withScratch } from "./scratch.ts";
 
 /** Everything that a template may use to render one function. */
 export interface FunctionWorkload {
@@ -53,6 +56,8 @@ export interface FunctionWorkload {
   readonly scale: ScalePlan;
   /** Pods that the Deployment asks for now; undefined before it exists. */
   readonly liveReplicas: number | undefined;
+  /** The template that the Deployment has now. */
+  readonly liveTemplate?: PodTemplateSpec | undefined;
   /** An autoscaler, ours or not, is pointed at the Deployment. */
   readonly hasAutoscaler: boolean;
   /** True if the function's autoscaler belongs to the user. */
@@ -149,28 +154,25 @@ function callers(workload: FunctionWorkload): readonly {
 function pods(workload: FunctionWorkload, options: { readonly spread: boolean }): Rendered {
   const parts = withRequests(workload);
   const serviceAccountName = parts.serviceAccountName ?? workload.pods?.serviceAccountName;
+  const template = podTemplate({
+    settings: present({ ...workload.pods, serviceAccountName }),
+    labels: workload.labels,
+    ...withSource(workload.source, functionContainer(parts, workload.env), functionVolumes(parts)),
+    serviceAccountName: workload.nameOf("ServiceAccount"),
+    imagePullSecrets: parts.imagePullSecrets?.map(({ name }) => ({ name })),
+    nodeSelector: workload.nodeSelector,
+    tolerations: functionTolerations(parts),
+    topologySpreadConstraints: options.spread
+      ? [spreadOverNodes({ selector: workload.selector, mode: "Hard", perRevision: true })]
+      : undefined,
+    ownsVolumes: writesToClaims(parts),
+    terminationGracePeriodSeconds: functionGraceSeconds(workload.timeoutMs),
+  });
   return deployment({
     ...metadata(workload, "Deployment"),
     replicas: replicasOf(workload),
     selector: workload.selector,
-    template: podTemplate({
-      settings: present({ ...workload.pods, serviceAccountName }),
-      labels: workload.labels,
-      ...withSource(
-        workload.source,
-        functionContainer(parts, workload.env),
-        functionVolumes(parts),
-      ),
-      serviceAccountName: workload.nameOf("ServiceAccount"),
-      imagePullSecrets: parts.imagePullSecrets?.map(({ name }) => ({ name })),
-      nodeSelector: workload.nodeSelector,
-      tolerations: functionTolerations(parts),
-      topologySpreadConstraints: options.spread
-        ? [spreadOverNodes({ selector: workload.selector, mode: "Hard", perRevision: true })]
-        : undefined,
-      ownsVolumes: writesToClaims(parts),
-      terminationGracePeriodSeconds: functionGraceSeconds(workload.timeoutMs),
-    }),
+    template: withScratch(template, workload.liveTemplate),
   });
 }
 

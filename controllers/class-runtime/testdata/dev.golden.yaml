@@ -128,6 +128,8 @@ spec:
         oaas.io/function: greet
         oaas.io/package: hello
         oaas.io/runtime: hello
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: oaas-tmp
     spec:
       automountServiceAccountToken: false
       containers:

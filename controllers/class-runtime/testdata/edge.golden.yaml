@@ -265,6 +265,8 @@ spec:
         oaas.io/function: counter
         oaas.io/package: quickstart
         oaas.io/runtime: quickstart-counter-default-27d2b5a3
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: oaas-tmp
     spec:
       automountServiceAccountToken: false
       containers:
@@ -390,6 +392,8 @@ spec:
         oaas.io/function: echo
         oaas.io/package: quickstart
         oaas.io/runtime: quickstart-counter-default-27d2b5a3
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: oaas-tmp
     spec:
       automountServiceAccountToken: false
       containers:

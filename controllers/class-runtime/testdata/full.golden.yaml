@@ -512,6 +512,7 @@ spec:
             items = 0;
             @method() put() { return (this.items += 1); }
           }
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: oaas-compiled,oaas-tmp
     spec:
       containers:
         - name: function
@@ -834,6 +835,7 @@ spec:
         oaas.io/runtime: shop-cart-default-0a1b2c3d
       annotations:
         example.com/cost-center: "42"
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: oaas-tmp
     spec:
       containers:
         - name: function
@@ -1052,6 +1054,7 @@ spec:
         oaas.io/runtime: shop-cart-default-0a1b2c3d
       annotations:
         example.com/cost-center: "42"
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: oaas-tmp
     spec:
       containers:
         - name: function
@@ -1195,6 +1198,7 @@ spec:
       annotations:
         example.com/cost-center: "42"
         oaas.io/class-source: export default class Shelf {}
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: oaas-compiled,oaas-tmp
     spec:
       containers:
         - name: function
