@@ -81,6 +81,11 @@ export function ownerUidLabel(group: string): string {
 export const ANNOTATIONS = {
   /** Copied to children's metadata (never into pod templates), Events and logs. */
   correlationId: "oaas.io/correlation-id",
+  /**
+   * On an OPackage, ClassRuntime or OdgmCollection: the namespace that should own the short
+   * addresses of its classes. An address moves when both namespaces name the receiver.
+   */
+  shortAddressOwner: "oaas.io/short-address-owner",
   /** Lets a deletion proceed although the finalizer's cleanup cannot be completed. */
   abandonOaas: "oaas.io/abandon",
   abandonRawstor: "rawstor.io/abandon",

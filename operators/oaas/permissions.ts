@@ -22,7 +22,7 @@ export const ownPermissions: readonly OperatorRule[] = [
   {
     apiGroups: [""],
     resources: ["configmaps"],
-    verbs: ["create", "list", "patch", "watch"],
+    verbs: ["create", "delete", "list", "patch", "watch"],
     reason:
       "ConfigMap oaas-routes, which gateways read where the operator cannot be reached, the " +
       "relay's list, oaas-site, oaas-hub, oaas-peers, and the owners of short addresses",

@@ -9,7 +9,7 @@ import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { callerIn } from "#workloads/gateway/callers.ts";
 import { indexClass, type ClassRoute } from "#workloads/gateway/routing/class-route.ts";
 
-import { wantedAddresses } from "./addresses.ts";
+import { wantedAddresses } from "./address-records.ts";
 import { routedClasses } from "./routed.ts";
 import { routingTable } from "./routes.ts";
 
@@ -70,7 +70,7 @@ function routeAt(
   } = {},
 ): ClassRoute {
   const classes = routedClasses(runtimes, collections, (one) => served[one.metadata.name ?? ""]);
-  const addresses = wantedAddresses(new Map(), runtimes, collections);
+  const addresses = wantedAddresses(new Map(), { runtimes, collections });
   const [entry, ...more] = routingTable(classes, { clusterUid: "here", addresses }, undefined).clss;
   assert(entry !== undefined && more.length === 0, "a class has one entry");
   const indexed = indexClass(entry, environment);

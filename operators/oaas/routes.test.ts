@@ -10,7 +10,7 @@ import { FUNCTION_PORTS } from "#api/workload/oaas/programs/function.ts";
 import { functionUrl } from "#controllers/class-runtime/render/names.ts";
 import { initialSlots } from "#controllers/odgm-collection/plan/slots.ts";
 
-import { wantedAddresses } from "./addresses.ts";
+import { wantedAddresses } from "./address-records.ts";
 import { routingChanges } from "./grpc/routing-server.ts";
 import { classGeneration, routedClasses } from "./routed.ts";
 import { classRoute, parseRoutesJson, routesJson, RouteTable, routingTable } from "./routes.ts";
@@ -101,7 +101,7 @@ function table(world: World, before?: ClsRoutingTable): ClsRoutingTable {
   );
   const { runtimes = [], collections = [], records = [] } = world;
   const known = new Map(records.map((record) => [record.cls, record]));
-  const addresses = wantedAddresses(known, runtimes, collections);
+  const addresses = wantedAddresses(known, { runtimes, collections });
   return routingTable(classes, { clusterUid: UID, addresses }, before);
 }
 
@@ -121,7 +121,7 @@ describe("the classes of a grid", () => {
 
   it("have their own routes to its pods, unless they rest; the grid has none", () => {
     const routed = routedClasses([], collections, (one) => classGeneration(one, generation));
-    const addresses = wantedAddresses(new Map(), [], collections);
+    const addresses = wantedAddresses(new Map(), { runtimes: [], collections });
     expect([...addresses.keys()].sort()).toEqual(["shop.Cart", "shop.Order"]);
     expect(routingTable(routed, { clusterUid: UID, addresses }, undefined).clss).toMatchObject([
       {

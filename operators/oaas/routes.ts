@@ -31,7 +31,7 @@ import { wakeTimeoutOf } from "#controllers/class-runtime/plan/sleep.ts";
 import { routedFunctions, routedProtocol } from "#controllers/odgm-collection/plan/functions.ts";
 import { collectionIdentity } from "#controllers/odgm-collection/plan/san.ts";
 
-import type { ClassAddresses } from "./addresses.ts";
+import type { ClassAddresses } from "./address-records.ts";
 import type { RouteSource } from "./grpc/routing-server.ts";
 import { sameIssuers } from "./issuers/routes.ts";
 import { switchedOff, withAccess } from "./route-access.ts";

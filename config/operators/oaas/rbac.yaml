@@ -383,6 +383,7 @@ rules:
       - configmaps
     verbs:
       - create
+      - delete
       - list
       - patch
       - watch

@@ -53,6 +53,8 @@ export function renderRuntime(
       },
       annotations: present({
         [ANNOTATIONS.correlationId]: correlationId,
+        [ANNOTATIONS.shortAddressOwner]:
+          owner.metadata.annotations?.[ANNOTATIONS.shortAddressOwner],
         [ANNOTATIONS.plannedPartitions]: deployment.partitions === undefined ? planned : "false",
       }),
     }),

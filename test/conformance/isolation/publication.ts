@@ -6,7 +6,7 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
 import { ClsRoutingSchema, type ClsRouting } from "#api/gen/oprc-route_pb.ts";
-import { wantedAddresses } from "#operators/oaas/addresses.ts";
+import { wantedAddresses } from "#operators/oaas/address-records.ts";
 import { routingChanges } from "#operators/oaas/grpc/routing-server.ts";
 import { routedClasses, type OnRouteFailure } from "#operators/oaas/routed.ts";
 import { routesFile, RouteTable as OperatorTable } from "#operators/oaas/routes.ts";
@@ -40,7 +40,7 @@ export class Publication {
     const onFailure: OnRouteFailure = ({ namespace, cls }, cause) => {
       this.failures.push(`${namespace}/${cls}: ${errorMessage(cause)}`);
     };
-    const addresses = wantedAddresses(new Map(), runtimes, collections);
+    const addresses = wantedAddresses(new Map(), { runtimes, collections });
     const classes = routedClasses(runtimes, collections, committedOf, { onFailure });
     this.#table.update(classes, { clusterUid: "cluster", addresses, onFailure });
     const table = this.#table.current();

@@ -1,6 +1,7 @@
 // Distinguishes classes that have the same name in several namespaces. Each is reached by its full
-// address. The short address, without a namespace, belongs permanently to the namespace that had
-// the class first. A record stores that owner, and outlives both the class and the operator.
+// address. The short address, without a namespace, belongs to the namespace that had the class
+// first, until it is handed over. A record stores that owner, and outlives both the class and the
+// operator; operators/oaas/address-records.ts says for how long.
 import { childName, LABELS } from "../../../meta/index.ts";
 
 /** Path of a class at the gateway. Without a namespace, it is the short address. */
@@ -31,6 +32,10 @@ export interface ClassAddress {
   readonly owner: string;
   /** Other namespaces that have or had a class of this name, sorted. */
   readonly others: readonly string[];
+  /** Since when the owner has no such class, in milliseconds since the epoch. */
+  readonly vacantSinceMs?: number | undefined;
+  /** True while every class of this name has been refused or disabled, and so has had no caller. */
+  readonly isUnused?: true | undefined;
 }
 
 /** The name of a class in the routing table: its short address, if its namespace owns that. */
@@ -44,7 +49,7 @@ const COMPONENT = "class-address";
 export const CLASS_ADDRESS_SELECTOR = `${LABELS.component}=${COMPONENT}`;
 
 /** Name, labels and data of the ConfigMap that keeps a record. */
-export function encodeClassAddress({ cls, owner, others }: ClassAddress): {
+export function encodeClassAddress({ cls, owner, others, vacantSinceMs, isUnused }: ClassAddress): {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly data: Readonly<Record<string, string>>;
@@ -52,7 +57,15 @@ export function encodeClassAddress({ cls, owner, others }: ClassAddress): {
   return {
     name: classAddressName(cls),
     labels: { [LABELS.component]: COMPONENT, [LABELS.managedBy]: "oaas-operator" },
-    data: { class: cls, namespace: owner, otherNamespaces: others.join(",") },
+    data: {
+      class: cls,
+      namespace: owner,
+      otherNamespaces: others.join(","),
+      ...(vacantSinceMs === undefined
+        ? {}
+        : { vacantSince: new Date(vacantSinceMs).toISOString() }),
+      ...(isUnused === undefined ? {} : { unused: "true" }),
+    },
   };
 }
 
@@ -71,5 +84,12 @@ export function parseClassAddress(
   const { class: cls = "", namespace: owner = "", otherNamespaces = "" } = data ?? {};
   if (cls === "" || !isNamespace(owner)) return undefined;
   const others = otherNamespaces.split(",").map((name) => name.trim());
-  return { cls, owner, others: others.filter((name) => isNamespace(name) && name !== owner) };
+  const vacantSinceMs = Date.parse(data?.["vacantSince"] ?? "");
+  return {
+    cls,
+    owner,
+    others: others.filter((name) => isNamespace(name) && name !== owner),
+    vacantSinceMs: Number.isNaN(vacantSinceMs) ? undefined : vacantSinceMs,
+    isUnused: data?.["unused"] === "true" ? true : undefined,
+  };
 }

@@ -42,6 +42,11 @@ export function collectionNames(namespace: string, name: string): CollectionName
   };
 }
 
+/** Whether a claim has the name of a data pod's claim: "data-", a StatefulSet and an ordinal. */
+export function isDataClaimName(name: string): boolean {
+  return /^data-.+-[0-9a-f]{8}-\d+$/.test(name);
+}
+
 /** Name of the OdgmCollection whose data pods hold this one: that of its grid, or its own. */
 export function podOwnerName(collection: {
   readonly metadata: { readonly name?: string };
