@@ -3566,7 +3566,7 @@ spec:
                   message: "collection needs the addon Odgm; addons: [] means a class without data"
                   fieldPath: .addons
                 - rule: self.class == oldSelf.class
-                  message: "class is immutable: delete this ClassRuntime and make one for the other class"
+                  message: "class is immutable: create another ClassRuntime for the other class, which starts empty"
                   fieldPath: .class
                 - rule: "(has(self.environment) ? self.environment : 'default') == (has(oldSelf.environment) ?
                     oldSelf.environment : 'default')"

@@ -1615,7 +1615,7 @@ spec:
                     zenohRouters
                   fieldPath: .private
                 - rule: self.collection == oldSelf.collection
-                  message: "collection is immutable: delete this OdgmCollection and make one of the other name"
+                  message: "collection is immutable: create another OdgmCollection for that name, which starts empty"
                   fieldPath: .collection
                 - rule: "(has(self.partitioning) ? self.partitioning : 'Hashed') == (has(oldSelf.partitioning) ?
                     oldSelf.partitioning : 'Hashed')"
@@ -1642,7 +1642,7 @@ spec:
                 - rule: "(has(self.storage) && has(self.storage.provider) ? self.storage.provider : 'Volume') ==
                     (has(oldSelf.storage) && has(oldSelf.storage.provider) ?
                     oldSelf.storage.provider : 'Volume')"
-                  message: "storage.provider is immutable: copy the objects into a new collection"
+                  message: "storage.provider is immutable: copy the objects into a new class"
                   fieldPath: .storage.provider
                 - rule: "(has(self.storage) && has(self.storage.class) ? self.storage.class : '') ==
                     (has(oldSelf.storage) && has(oldSelf.storage.class) ? oldSelf.storage.class :

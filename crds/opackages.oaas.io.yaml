@@ -4019,6 +4019,10 @@ spec:
                           maxLength: 63
                         maxItems: 32
                         x-kubernetes-list-type: atomic
+                      implicit:
+                        description: True if `spec.deployments` has no entry for this class with code, which then runs with
+                          the default settings and no requirements. Absent for a class without code.
+                        type: boolean
                       message:
                         description: Human-readable details.
                         type: string

@@ -118,6 +118,7 @@ export const REASONS = {
   DifferentSites: "DifferentSites",
   ImplicitShardType: "ImplicitShardType",
   ImplicitDurableCalls: "ImplicitDurableCalls",
+  ImplicitDeployment: "ImplicitDeployment",
   // Reasons about upgrades.
   Deferred: "Deferred",
   // Reasons about metrics.

@@ -32,6 +32,7 @@ const OF_EVENTS_ONLY: readonly Reason[] = [
   "DataDeleted",
   "DataRetained",
   "ForceDeleted",
+  "ImplicitDeployment",
   "NfrApplied",
   "NotForceDeleted",
   "Pruned",

@@ -849,3 +849,87 @@ describe("the copies of the data", () => {
     }
   });
 });
+
+describe("an edit of a running class with code", () => {
+  let world: World;
+  const cart = { name: "Cart", code: { source: "export default class {}" } };
+  const written = { name: "cart", class: "Cart" };
+  const commit = async (spec: OPackage["spec"]) => {
+    world.server.userApply(OPACKAGE, { ...packageWith({}, "shop"), spec } as KubeObject);
+    await world.settled();
+    return world.server.read(PACKAGES, key("shop"));
+  };
+  const notes = () =>
+    world.server
+      .readAll(KINDS.Event)
+      .filter(({ reason }) => reason === "ImplicitDeployment")
+      .map(({ note }) => note);
+
+  beforeEach(() => {
+    world = start();
+  });
+  afterEach(async () => world.stop());
+
+  it("shows an implicit deployment, without an Event if it replaces none", async () => {
+    const { status } = (await commit({ classes: [cart] })) ?? {};
+    expect(status?.deployments).toMatchObject([{ name: "cart", implicit: true }]);
+    expect(notes()).toEqual([]);
+  });
+
+  it("reports a removed deployment that goes on, once the removal is applied", async () => {
+    await commit({ classes: [cart], deployments: [written] });
+    const held = await commit({ classes: [cart], suspend: true });
+    expect([held?.status?.deployments?.[0]?.implicit, notes()]).toEqual([false, []]);
+    const applied = await commit({ classes: [cart] });
+    expect(applied?.status?.deployments?.[0]?.implicit).toBe(true);
+    expect(notes()).toEqual([
+      expect.stringContaining("deployment cart was removed, but class Cart"),
+    ]);
+  });
+
+  it("refuses another class under the same deployment in the package's terms", async () => {
+    await commit({ classes: [cart], deployments: [written] });
+    const renamed = await commit({
+      classes: [{ ...cart, name: "Basket" }],
+      deployments: [{ ...written, class: "Basket" }],
+    });
+    expect(conditionOf(renamed, "Stalled")?.message).toBe(
+      "spec.deployments[0].class: deployment cart runs shop.Cart, and its class cannot change: " +
+        "undo this, or deploy shop.Basket under another name, where it starts empty; removing " +
+        "cart erases its objects under deletionPolicy Delete",
+    );
+  });
+});
+
+describe("the scratch volumes of a class", () => {
+  const SAFE = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
+  let world: World;
+  const commit = async (source: string, pods?: OPackage["spec"]["pods"]) => {
+    const spec = { classes: [{ name: "Cart", code: { source } }], ...(pods && { pods }) };
+    world.server.userApply(OPACKAGE, { ...packageWith({}, "shop"), spec } as KubeObject);
+    await world.settled();
+  };
+  const deployment = () => world.server.readAll(KINDS.Deployment)[0];
+  const listed = () => deployment()?.spec?.template.metadata?.annotations?.[SAFE];
+
+  beforeEach(() => {
+    world = start();
+  });
+  afterEach(async () => world.stop());
+
+  it("are listed for Cluster Autoscaler after the user's own", async () => {
+    await commit("// 1", { annotations: { [SAFE]: "cache" } });
+    expect(listed()).toBe("cache,oaas-compiled,oaas-tmp");
+  });
+
+  it("are listed in the template of an older operator only with its next change", async () => {
+    await commit("// 1");
+    const annotations = { [SAFE]: null };
+    const older = { spec: { template: { metadata: { annotations } } } };
+    world.server.userPatch(KINDS.Deployment, key(deployment()?.metadata.name ?? ""), older);
+    await world.settled();
+    expect(listed()).toBeUndefined();
+    await commit("// 2");
+    expect(listed()).toBe("oaas-compiled,oaas-tmp");
+  });
+});

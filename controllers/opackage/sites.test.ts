@@ -393,7 +393,7 @@ describe("a deployment with three sites", () => {
       hub.server.userPatch(GROUPS, keyOf(one), { status }, "status");
     }
     await hub.settled();
-    expect(hub.condition("Stalled")?.message).toContain("it is Basic; delete the package with");
+    expect(hub.condition("Stalled")?.message).toContain("it is Basic; set deletionPolicy Retain");
   });
 
   it("is left as it is by an operator without the flag", async () => {

@@ -2,7 +2,8 @@
 // Problems of its runtimes, down to a pod that cannot pull its image, are reported here too, with
 // the paths of the package.
 
-import { conditions as types, LABELS, REASONS, type ConditionDraft } from "#api/meta/index.ts";
+import type { ConditionDraft } from "#api/meta/index.ts";
+import { ANNOTATIONS, conditions as types, LABELS, REASONS } from "#api/meta/index.ts";
 import type {
   ClassRuntime,
   ClassStatus,
@@ -29,6 +30,7 @@ import type { ObservedPackage } from "./plan/observed.ts";
 import { planEnding } from "./plan/ending.ts";
 import type { RemoteCall } from "./plan/remote.ts";
 import { remoteRuntimesOf } from "./plan/remote-record.ts";
+import { implicitEvents, implicitOf } from "./status/implicit.ts";
 import { servedMigrationsOf } from "./status/migrations.ts";
 import { telemetryConditions } from "./status/telemetry.ts";
 import { protectionOf } from "./status/protection.ts";
@@ -73,8 +75,9 @@ export function computeStatus(
   outcome: PassOutcome,
 ): OPackageStatusDraft {
   const isHalted = outcome.kind === "refused" || plan.halt !== undefined;
+  const isApplied = outcome.kind === "applied";
   const judged = plan.deployments.map((deployment) =>
-    judgeDeployment(observed, deployment, plan.calls, isHalted),
+    judgeDeployment(observed, deployment, plan.calls, { isHalted, isApplied }),
   );
   const isEnding = observed.package.metadata.deletionTimestamp !== undefined;
   const leaving = leavingDeployments(observed, plan);
@@ -94,10 +97,9 @@ export function computeStatus(
   const retained = mirrorRetainedData(observed.package, observed.runtimes);
   return {
     fields: present({
-      acceptedGeneration:
-        outcome.kind === "applied"
-          ? (observed.package.metadata.generation ?? 0)
-          : observed.package.status?.acceptedGeneration,
+      acceptedGeneration: isApplied
+        ? (observed.package.metadata.generation ?? 0)
+        : observed.package.status?.acceptedGeneration,
       classes: nonEmpty(plan.classes.map((one) => classStatus(one, observed))),
       deployments: nonEmpty(deployments),
       classNames: columnText((observed.package.spec.classes ?? []).map(({ name }) => name)),
@@ -122,7 +124,11 @@ export function computeStatus(
       ...calls.conditions,
       ...mirrorPodFaults(observed.runtimes),
     ],
-    events: [...calls.events, ...retained.events],
+    events: [
+      ...calls.events,
+      ...retained.events,
+      ...implicitEvents(observed, isApplied ? plan.deployments : []),
+    ],
   };
 }
 
@@ -165,7 +171,7 @@ function judgeDeployment(
   observed: ObservedPackage,
   plan: DeploymentPlan,
   calls: readonly RemoteCall[],
-  isHalted: boolean,
+  { isHalted, isApplied }: { readonly isHalted: boolean; readonly isApplied: boolean },
 ): JudgedDeployment {
   const { judged: runtimes, rows, isCovered } = judgeSites(observed, plan, calls);
   const fatal = rows.filter(({ ifLost }) => ifLost === "Data");
@@ -190,6 +196,7 @@ function judgeDeployment(
     stalled: ranked.flatMap(({ trouble }) => trouble?.stalled ?? [])[0],
     status: present({
       name: plan.deployment.name,
+      implicit: implicitOf(observed, plan, isApplied),
       condition: worst?.condition === "Down" && isCovered ? "Deploying" : worst?.condition,
       message: message?.slice(0, MESSAGE_MAX),
       environments: nonEmpty(plan.runtimes.map((target) => target.place.name)),
@@ -330,7 +337,10 @@ function deployedCondition(
 function longAddresses(judged: readonly JudgedDeployment[]): string {
   const addresses = judged.flatMap(({ status }) => status.address ?? []);
   const long = new Set(addresses.filter((address) => address.startsWith("/api/namespaces/")));
-  return long.size === 0 ? "" : `, reached at ${[...long].join(", ")}`;
+  if (long.size === 0) return "";
+  const move = `the annotation ${ANNOTATIONS.shortAddressOwner} on both packages moves it`;
+  const why = "another namespace has the short address";
+  return `, reached at ${[...long].join(", ")}; ${why}, and ${move}`;
 }
 
 interface Parts {

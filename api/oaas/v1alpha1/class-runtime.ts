@@ -71,7 +71,7 @@ export interface ClassRuntime extends KubeResource<ClassRuntimeSpec, ClassRuntim
  * The class, its functions, the layout of its data, and its goals.
  *
  * @immutable [
- *   {field: "class", mend: "delete this ClassRuntime and make one for the other class"},
+ *   {field: "class", mend: "create another ClassRuntime for the other class, which starts empty"},
  *   {field: "environment", default: "default", mend: "make another ClassRuntime there"},
  *   {field: "collection.grid", default: "", mend: "move the objects by backup and restore"},
  *   {

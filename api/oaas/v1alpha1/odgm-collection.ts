@@ -66,7 +66,7 @@ export interface OdgmCollection extends KubeResource<OdgmCollectionSpec, OdgmCol
  * Name and shape of the collection, and the functions that its objects have.
  *
  * @immutable [
- *   {field: "collection", mend: "delete this OdgmCollection and make one of the other name"},
+ *   {field: "collection", mend: "create another OdgmCollection for that name, which starts empty"},
  *   {
  *     field: "partitioning",
  *     default: "Hashed",
@@ -81,7 +81,7 @@ export interface OdgmCollection extends KubeResource<OdgmCollectionSpec, OdgmCol
  *   {field: "grid", default: "", mend: "move the objects by backup and restore"},
  *   {field: "gridOf", default: "", mend: "create another OdgmCollection"},
  *   {field: "private", default: false, mend: "create another OdgmCollection"},
- *   {field: "storage.provider", default: "Volume", mend: "copy the objects into a new collection"},
+ *   {field: "storage.provider", default: "Volume", mend: "copy the objects into a new class"},
  *   {
  *     field: "storage.class",
  *     default: "",

@@ -498,6 +498,11 @@ export interface InheritedMember {
 export interface DeploymentStatus {
   /** Its name. */
   readonly name: DnsLabel;
+  /**
+   * True if `spec.deployments` has no entry for this class with code, which then runs with the
+   * default settings and no requirements. Absent for a class without code.
+   */
+  readonly implicit?: boolean;
   /** The worst state among its environments, after failover. */
   readonly condition?: DeploymentCondition;
   /**

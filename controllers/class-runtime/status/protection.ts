@@ -108,7 +108,7 @@ function gatewayLack({ runtime, rules }: ObservedRuntime, digest: string): strin
 
 function siblingLack({ siblings }: ObservedRuntime): string | undefined {
   const open = siblings?.find(({ hasRules }) => !hasRules);
-  const fix = "give it rules or delete it";
+  const fix = "give it rules or remove it, which erases its data under deletionPolicy Delete";
   return open && `${open.name} of the same package is open, and its calls skip the rules; ${fix}`;
 }
 

@@ -62,7 +62,7 @@ export function unaskedConversionRefusal(
   if (isEdited || isConfirmed || hasBegunConversion(committed)) return undefined;
   const message =
     "the retained data is of type Basic; to convert it to Raft, which cannot be undone, set the " +
-    `annotation ${CONVERT_TO_RAFT}=true on the OdgmCollection`;
+    `annotation ${CONVERT_TO_RAFT}=true`;
   return { reason: REASONS.Unsupported, path: "spec.shardType", message, needsAnnotation: true };
 }
 

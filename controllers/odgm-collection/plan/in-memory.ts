@@ -50,7 +50,7 @@ export function keptClaimsRefusal(
   const { namespace, name } = collection.metadata;
   const { identity } = collectionNames(namespace, name);
   const message =
-    `claim ${first.name} has data that was kept under this name: delete its claims and ConfigMap ` +
-    `${identity} if it is not needed any more, or use another name`;
+    `claim ${first.name} has data that was kept under this name: use another name, or erase ` +
+    `that data: delete its claims and ConfigMap ${identity}`;
   return { reason: REASONS.NameConflict, path: "spec.storage.provider", message };
 }

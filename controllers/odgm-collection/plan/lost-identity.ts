@@ -42,8 +42,8 @@ export function identityRefusal(observed: Observed): Refusal | undefined {
   }
   if (identity.collection === collection.spec.collection) return undefined;
   const message =
-    `the data that was kept under this name is of ${identity.collection}: delete its claims and ` +
-    `ConfigMap ${name} if it is not needed any more, or use another name`;
+    `the data that was kept under this name is of ${identity.collection}: use another name, or ` +
+    `erase that data: delete its claims and ConfigMap ${name}`;
   return { reason: REASONS.NameConflict, message, path: "spec.collection" };
 }
 

@@ -1,6 +1,7 @@
 import type { CollectionSpec, PartitionAssignment } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { podOwnerName } from "#api/workload/oaas/programs/odgm-names.ts";
 
 import type { CollectionCall } from "./calls.ts";
 import { ACCEPT_DATA_LOSS } from "./generation.ts";
@@ -228,6 +229,6 @@ function lossAdvice(observed: Observed, { committed }: MetaSeen, ordinal: number
   const annotation = `${ACCEPT_DATA_LOSS}=${member.incarnation}`;
   return (
     `, and does not answer: restore it, or accept the loss of its last writes with the ` +
-    `annotation ${annotation}`
+    `annotation ${annotation} on OdgmCollection ${podOwnerName(observed.collection)}`
   );
 }

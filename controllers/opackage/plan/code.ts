@@ -139,7 +139,7 @@ export function renameProblems(observed: ObservedPackage): readonly Problem[] {
     if (former === undefined || names.includes(labelValue(deployment.name))) return [];
     const message =
       `the objects of ${id} belong to deployment ${former}: keep this name, or delete the class ` +
-      "first to begin without them";
+      "first to begin without them, which erases them under deletionPolicy Delete";
     return [invalid(`spec.deployments[${i}].name`, message)];
   });
 }

@@ -124,6 +124,7 @@ function planDeployment(
   const data = planned && withShardLimit(planned, deployment, path);
   const content = { class: wireClassId(member), resolution, functions: specs, related, data };
   const group = planGroup(observed, deployment, placed, content);
+  const runtimes = runtimeTargetsOf(placed, group);
   return {
     deployment,
     path,
@@ -131,7 +132,7 @@ function planDeployment(
     resolution,
     functions,
     related,
-    runtimes: runtimeTargetsOf(placed, group),
+    runtimes,
     sites: placed.sites,
     group,
     data,
@@ -144,6 +145,9 @@ function planDeployment(
       ...(resolution === undefined ? [] : resolvedProblems(resolution, path, declared)),
       ...(resolution === undefined ? [] : resolvedFileProblems(resolution, path)),
       ...functionProblems(packages, deployment, functions, resolution, path),
+      ...(declared === undefined
+        ? []
+        : classChangeProblems(deployment, content.class, runtimes, path)),
       ...relatedProblems(related, path),
       ...displacedProblems(observed, existing, path),
       ...strandedProblems({ deployment, path }, existing, placed.places),
@@ -184,6 +188,23 @@ function lineageProblems(
   if (lineage.from === id) return []; // Reported at spec.classes[].parents.
   const message = `${id} cannot be resolved: ${lineage.from} inherits from ${lineage.missing}`;
   return [invalid(`${path}.class`, `${message}, which does not exist`)];
+}
+
+/** The API server refuses this change of a ClassRuntime too, but with advice about that object. */
+function classChangeProblems(
+  { name }: OPackageDeployment,
+  wanted: string,
+  runtimes: readonly RuntimeTarget[],
+  path: string,
+): readonly Problem[] {
+  const running = runtimes.flatMap(({ existing }) => existing?.spec.class ?? []);
+  const former = running.find((cls) => cls !== wanted);
+  if (former === undefined) return [];
+  const message =
+    `deployment ${name} runs ${former}, and its class cannot change: undo this, or deploy ` +
+    `${wanted} under another name, where it starts empty; removing ${name} erases its objects ` +
+    "under deletionPolicy Delete";
+  return [invalid(`${path}.class`, message)];
 }
 
 /** Finds violations that arise only through inheritance, although each class is valid alone. */

@@ -134,7 +134,8 @@ function changeProblems(observed: ObservedPackage, plan: DeploymentPlan): readon
     const where = had === undefined ? "data pods of its own" : `OdgmCollection ${had}`;
     const message =
       `the objects of deployment ${name} are in ${where}: undo this change, or back the class ` +
-      "up, remove it from the package, add it again with this grid setting and restore the backup";
+      "up, remove it from the package, which erases them under deletionPolicy Delete, add it " +
+      "again with this grid setting and restore the backup";
     return [invalid(`${plan.path}.grid`, message)];
   });
 }

@@ -90,7 +90,7 @@ export function strandedProblems(
     if (places.some((place) => place.name === name)) return [];
     const message =
       `the deployment runs in Environment ${name}, which is gone; create it again, or set ` +
-      "environments to start elsewhere without the data";
+      "environments to start elsewhere without the data, which deletionPolicy Delete may erase";
     return [invalid(path, message)];
   });
 }

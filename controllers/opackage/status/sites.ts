@@ -22,7 +22,8 @@ export const KEEPS_RULES = "keeps the code, rules and API keys that it last rece
 
 /** Advice for a group that was created with another shard type than its retained data has. */
 const RECREATE =
-  "delete the package with deletionPolicy Retain, and apply it with that type as shardType";
+  "set deletionPolicy Retain on every deployment, because Delete erases its data; then delete " +
+  "the package, and apply it with that type as shardType";
 
 /** The size limits that the status schema imposes. */
 const MESSAGE_MAX = 1024;

@@ -1,4 +1,6 @@
 // Chooses the plan for a collection with pods of its own, a site, a grid, or a class of a grid.
+import { podOwnerName } from "#api/workload/oaas/programs/odgm-names.ts";
+
 import { withMove } from "../move.ts";
 import type { Observed } from "../observed.ts";
 import { openRefusal } from "../open-collections.ts";
@@ -19,22 +21,26 @@ export interface SharedPlan extends CollectionPlan {
 }
 
 /**
- * Names the grid in a message about an annotation. An annotation that accepts a loss affects all
- * classes, so it counts only on the grid.
+ * Names the collection on which an annotation counts, because the message also appears on its
+ * package. An accepted loss affects all classes of a grid, so it counts only on the grid.
  */
-function namingGrid<Told extends Refusal>(grid: string, told: Told): Told {
+function naming<Told extends Refusal>(collection: string, told: Told): Told {
   if (told.needsAnnotation !== true) return told;
-  return { ...told, message: `${told.message}; annotate OdgmCollection ${grid}` };
+  return { ...told, message: `${told.message}; annotate OdgmCollection ${collection}` };
 }
 
 /** Plans the next steps for any kind of OdgmCollection. */
 export function planShared(observed: ObservedShared, now: Date): SharedPlan {
   const planned = planByShape(observed, now);
+  const name = podOwnerName(observed.collection);
+  const troubles = planned.troubles.map((trouble) => naming(name, trouble));
   const refusal =
     openRefusal(observed) ??
     podSettingsRefusal(observed) ??
     podEditRefusal(observed.inGrid?.grid ?? observed);
-  return refusal === undefined ? planned : { ...planned, refusal, calls: [] };
+  if (refusal !== undefined) return { ...planned, troubles, refusal, calls: [] };
+  if (planned.refusal === undefined) return { ...planned, troubles };
+  return { ...planned, troubles, refusal: naming(name, planned.refusal) };
 }
 
 function planByShape(observed: ObservedShared, now: Date): SharedPlan {
@@ -56,10 +62,9 @@ function planByShape(observed: ObservedShared, now: Date): SharedPlan {
       ? { view: observed, plan: planWithoutGrid(observed, now) }
       : planClass(gridSeen(inGrid.grid), inGrid.self, now);
   const refusal = ownClaimsRefusal(observed) ?? retainedVolumesRefusal(observed) ?? planned.refusal;
-  const grid = observed.collection.spec.grid ?? "";
   return {
     ...planned,
-    ...(refusal === undefined ? {} : { refusal: namingGrid(grid, refusal) }),
+    ...(refusal === undefined ? {} : { refusal }),
     // A resting class is one that was removed or disabled. Its replicas are ready, but answer no
     // calls.
     groups: planned.groups.map((group) =>
@@ -67,7 +72,6 @@ function planByShape(observed: ObservedShared, now: Date): SharedPlan {
         ? { ...group, serving: false, message: "the class is resting" }
         : group,
     ),
-    troubles: planned.troubles.map((trouble) => namingGrid(grid, trouble)),
     // The pods keep running for the other classes.
     view: planned.nodes === 0 ? { ...view, pods: [] } : view,
   };

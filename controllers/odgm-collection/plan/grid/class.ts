@@ -94,7 +94,8 @@ export function ownClaimsRefusal({ claims }: Observed): Refusal | undefined {
   if (first === undefined) return undefined;
   const message =
     `claim ${first.name} holds this class's objects from outside the grid: leave grid out and ` +
-    "back them up, then delete the claims and restore the backup into the grid";
+    "back them up, then delete the claims, which erases them, and restore " +
+    "the backup into the grid";
   return { reason: REASONS.NameConflict, path: "spec.grid", message };
 }
 
@@ -128,7 +129,8 @@ function roomRefusal({ observed, meta }: GridSeen, growth: number): Refusal | un
   if (growth === 0 || growth <= roomBytes(meta.committed)) return undefined;
   const message =
     `OdgmCollection ${observed.collection.metadata.name} has no room for the definition of this ` +
-    "class: delete classes that it keeps in status.classes, or use another grid";
+    "class: use another grid, or remove classes of this one under deletionPolicy Delete, which " +
+    "erases their data; its status.classes also lists those that were removed and retained";
   return { reason: REASONS.Invalid, path: "spec.grid", message };
 }
 

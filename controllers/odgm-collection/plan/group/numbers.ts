@@ -169,5 +169,6 @@ export function discardAdvice(namespace: string, collection: string): string {
 
 function deletion(namespace: string, collection: string): string {
   const record = collectionNames(namespace, collection).identity;
-  return `delete the claims of OdgmCollection ${collection} and ConfigMap ${record} there`;
+  const objects = `the claims of OdgmCollection ${collection} and ConfigMap ${record}`;
+  return `delete ${objects} there, which erases it`;
 }

@@ -145,7 +145,8 @@ function judge(input: RosterInput, site: NumberedSite, { ordinal, before, store 
   ) {
     return refused(
       `member ${ordinal} held partitions as incarnation ${before.incarnation}: bring its volume ` +
-        `back, or set the annotation ${ACCEPT_DATA_LOSS}=${before.incarnation} on the OdgmGroup`,
+        `back, or set the annotation ${ACCEPT_DATA_LOSS}=${before.incarnation} on OdgmGroup ` +
+        `${input.observed.group.metadata.name} to go on without its data`,
     );
   }
   return { kind: "admitted", incarnation };

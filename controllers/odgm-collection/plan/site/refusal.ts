@@ -93,7 +93,7 @@ function movedRefusal(observed: Observed, { members }: ReplicationGroup): FieldP
   const message =
     `the existing stores belong to site ${site}, ${whose}. If their data is not needed any more, ` +
     `delete the claims of OdgmCollection ${name}, then ConfigMap ${record}, in this site's ` +
-    "cluster; the site then joins with empty stores";
+    "cluster, which erases it; the site then joins with empty stores";
   return { reason: REASONS.NameConflict, path: "spec.group.site", message };
 }
 
