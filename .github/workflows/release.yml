@@ -1,4 +1,4 @@
-# Publishes the images, the chart and the package of a tag. See hack/release/README.md.
+# Publishes the images, the chart and the package of a tag. See CONTRIBUTING.md.
 name: release
 
 on:

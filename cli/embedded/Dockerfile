@@ -1,4 +1,5 @@
-# The embedded platform for tests, which serves the project at /project. See hack/images/README.md.
+# The embedded platform for tests, which serves the project at /project.
+# See docs/design/toolchain.md.
 FROM oaas-operator.local/base
 COPY . /app
 LABEL io.oaas.files=crds/opackages.oaas.io.yaml

@@ -1,6 +1,6 @@
 // The Operator class of @dot-i/k8s-operator, built on this project's engine. Names, signatures and
-// shapes are the same, so an operator migrates by changing one import. README.md describes the
-// behaviour.
+// shapes are the same, so an operator migrates by changing one import. docs/runtime.md describes
+// the behaviour.
 
 import { readFile } from "node:fs/promises";
 import type { Agent } from "node:https";
@@ -31,7 +31,7 @@ export interface OperatorOptions {
 
 const CONCURRENCY = 8;
 
-/** Base class for an operator. See README.md for what differs from @dot-i/k8s-operator. */
+/** Base class for an operator. See docs/runtime.md for what differs from @dot-i/k8s-operator. */
 export abstract class Operator {
   /** The source of credentials, initially the default kubeconfig. Later changes take effect. */
   protected kubeConfig: KubeConfig;

@@ -1,4 +1,4 @@
-// Public exports of the operator framework. See README.md for a worked example.
+// Public exports of the operator framework. See docs/runtime.md for a worked example.
 export { backoffMs } from "#api/base/index.ts";
 export { KINDS } from "./kinds/builtin.ts";
 export {

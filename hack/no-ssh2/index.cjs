@@ -1,6 +1,6 @@
-// Replaces the package ssh2 in this repository. See README.md.
+// Replaces the package ssh2 in this repository. See docs/design/toolchain.md.
 exports.Client = class Client {
   constructor() {
-    throw new Error("SSH is not available in this repository: see hack/no-ssh2/README.md");
+    throw new Error("SSH is not available in this repository: see docs/design/toolchain.md");
   }
 };

@@ -13,7 +13,7 @@ export const FRAMEWORK: Contents = {
   frontPage: "hack/package/framework-page.md",
   copied: [
     "hack/operator/templates",
-    "controllers/runtime/**/README.md",
+    "controllers/runtime/README.md",
     "docs/runtime.md",
     "docs/guides/{first-operator,operator-*,crd-compiler}.md",
     "docs/reference/runtime*.md",

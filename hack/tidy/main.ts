@@ -4,9 +4,7 @@ import { join } from "node:path";
 import { formatFinding, tidyRepository } from "./index.ts";
 
 if (process.argv.includes("--help")) {
-  console.log(
-    "npm run tidy: layers, sizes, banned calls, cycles, comments; see hack/tidy/README.md",
-  );
+  console.log("npm run tidy: layers, sizes, banned calls, cycles, comments; see docs/STYLE.md");
 } else {
   const findings = await tidyRepository(join(import.meta.dirname, "..", ".."));
   for (const finding of findings) console.log(formatFinding(finding));

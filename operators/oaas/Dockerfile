@@ -1,4 +1,4 @@
-# The oaas operator. See hack/images/README.md.
+# The oaas operator. See docs/design/toolchain.md.
 FROM oaas-operator.local/base
 COPY . /app
 USER 65532:65532

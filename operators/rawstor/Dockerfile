@@ -1,4 +1,4 @@
-# The rawstor operator. See hack/images/README.md.
+# The rawstor operator. See docs/design/toolchain.md.
 FROM oaas-operator.local/base
 COPY . /app
 USER 65532:65532

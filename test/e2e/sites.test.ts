@@ -1,4 +1,4 @@
-// Several sites on three real clusters, under writes. support/sites/README.md describes the bed,
+// Several sites on three real clusters, under writes. docs/design/test-beds.md describes the bed,
 // and how to run one step.
 import { afterAll, it } from "@jest/globals";
 

@@ -1,5 +1,5 @@
 // Volumes under the kernels of Debian 12, which are older than the one of this machine. It needs no
-// cluster; test/kernel/README.md says what it needs.
+// cluster; docs/design/test-beds.md says what it needs.
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 

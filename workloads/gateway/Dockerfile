@@ -1,4 +1,4 @@
-# REST and gRPC entry to OaaS objects and functions. See hack/images/README.md.
+# REST and gRPC entry to OaaS objects and functions. See docs/design/toolchain.md.
 FROM oaas-operator.local/base
 COPY . /app
 USER 65532:65532

@@ -1,4 +1,4 @@
-# The metadata service of Rawstor. See hack/images/README.md.
+# The metadata service of Rawstor. See docs/design/toolchain.md.
 FROM oaas-operator.local/base
 COPY . /app
 USER 65532:65532

@@ -1,4 +1,4 @@
-// A copy of a volume on a target, over TCP. Contract: workloads/core/rawstor/ost/README.md.
+// A copy of a volume on a target, over TCP. Contract: docs/design/targets.md.
 import { randomBytes } from "node:crypto";
 
 import {

@@ -1,4 +1,4 @@
-# Runs a class of objects from its TypeScript source. See hack/images/README.md.
+# Runs a class of objects from its TypeScript source. See docs/design/toolchain.md.
 FROM oaas-operator.local/base
 COPY . /app
 USER 65532:65532

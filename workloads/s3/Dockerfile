@@ -1,4 +1,4 @@
-# The S3 gateway of Rawstor. See hack/images/README.md.
+# The S3 gateway of Rawstor. See docs/design/toolchain.md.
 FROM oaas-operator.local/base
 COPY . /app
 USER 65532:65532

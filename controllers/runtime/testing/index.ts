@@ -1,5 +1,5 @@
 // Public exports for tests of operators: a fake API server and clock, and a simulator that runs
-// controllers deterministically from a seed. Only tests may import them. See README.md for an
+// controllers deterministically from a seed. Only tests may import them. See docs/runtime.md for an
 // example.
 export { startApiServer, type ApiServerOptions, type TestApiServer } from "./api-server/start.ts";
 export { FakeApiServer, StatusError } from "./fake-api-server.ts";

@@ -138,7 +138,7 @@ describe("to the compiler", () => {
   });
 });
 
-it("the name to import is that of the guide and the README", () => {
+it("the name to import is that of the guide", () => {
   const text = readFileSync(join(import.meta.dirname, "../../../package.json"), "utf8");
   const { name, exports } = JSON.parse(text) as { name: string; exports: Record<string, string> };
   expect([name, exports["./compat"]]).toEqual(["oaas-operator", "./controllers/compat/index.ts"]);

@@ -1,5 +1,5 @@
 // The volume protocol against the real process: each rule of the contract in
-// workloads/core/rawstor/ost/README.md.
+// docs/design/targets.md.
 import { readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 

@@ -1,4 +1,5 @@
-// `npm run sim -- calls`: random programs against the contract of calls. See README.md.
+// `npm run sim -- calls`: random programs against the contract of calls. See
+// docs/design/simulations.md.
 import { hash } from "node:crypto";
 import { join } from "node:path";
 

@@ -1,4 +1,4 @@
-// A target as the volume protocol describes it (workloads/core/rawstor/ost/README.md), over a
+// A target as the volume protocol describes it (docs/design/targets.md), over a
 // simulated disk and a network that loses, delays and cuts.
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import {

@@ -1,5 +1,5 @@
 // The volumes of one target: their fences and their objects. The protocol is described in
-// workloads/core/rawstor/ost/README.md.
+// docs/design/targets.md.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 

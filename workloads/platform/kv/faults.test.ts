@@ -1,4 +1,4 @@
-// Tests each fault in the README's table on an in-memory disk: a disk that fails, fills up,
+// Tests each fault of docs/design/store.md on an in-memory disk: a disk that fails, fills up,
 // corrupts data or holds another store's files.
 import { describe, expect, it } from "@jest/globals";
 

@@ -1,4 +1,4 @@
-// The invariants of the story `crashes` that show at its end. See ../README.md.
+// The invariants of the story `crashes` that show at its end. See docs/design/simulations.md.
 import { BAD, type Task } from "../program/crash-class.ts";
 import type { CrashPlan } from "../program/crash-plan.ts";
 import type { History } from "../program/history.ts";

@@ -1,5 +1,5 @@
 // The turns of all objects on this member: an object runs one exclusive call at a time, and the
-// others wait. See README.md.
+// others wait. See docs/design/calls.md.
 import type { CancelTimer } from "#api/base/index.ts";
 import {
   VictimsRequestSchema,

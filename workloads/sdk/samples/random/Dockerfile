@@ -1,4 +1,4 @@
-# Function image of the package quickstart. See hack/images/README.md.
+# Function image of the package quickstart. See docs/design/toolchain.md.
 FROM oaas-operator.local/base
 COPY . /app
 USER 65532:65532

@@ -1,4 +1,4 @@
-# Function image of test/e2e/model.test.ts. See hack/images/README.md.
+# Function image of test/e2e/model.test.ts. See docs/design/toolchain.md.
 FROM oaas-operator.local/base
 COPY . /app
 USER 65532:65532

@@ -1,5 +1,6 @@
-// The client library's interface to one target that holds a copy of its volume. ../README.md has
-// the contract. workloads/rawstor implements it over TCP, and simulations have their own.
+// The client library's interface to one target that holds a copy of its volume.
+// docs/design/targets.md has the contract. workloads/rawstor implements it over TCP, and
+// simulations have their own.
 import type { Brand } from "#api/base/index.ts";
 
 import type { ObjectId } from "../protocol.ts";
