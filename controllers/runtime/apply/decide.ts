@@ -150,7 +150,9 @@ function decide(
   if (wasRead && (live === undefined || live.metadata.deletionTimestamp !== undefined)) {
     return { kind: "unchanged" };
   }
-  if (live === undefined) return { kind: "create" };
+  if (live === undefined) {
+    return child.basedOn === undefined ? { kind: "create" } : { kind: "wait", why: CHANGED };
+  }
   const claim = claimOf(live, parent, names, child.adopt);
   switch (claim.kind) {
     case "foreign":

@@ -55,6 +55,16 @@ describe("a prerequisite", () => {
     expect(names(world)).toEqual(["earlier", "later", "record"]);
   });
 
+  it("is not created again from a version that has gone, and delays later children", async () => {
+    const world = widgetWorld();
+    const record = { object: map("record", "a"), prerequisite: true, basedOn: "7" };
+    const render = (): Rendered => [map("earlier", "a"), record, map("later", "a")];
+    world.server.userApply(WIDGET, widget("w", { text: "a" }));
+    running = world.start({}, { children: [{ kind: KINDS.ConfigMap }], render });
+    await world.clock.advance(5_000);
+    expect(names(world)).toEqual(["earlier"]);
+  });
+
   it("delays later children while it is being deleted", async () => {
     const world = widgetWorld();
     await start(world);

@@ -189,7 +189,10 @@ export class Driver {
     const afterCallsMs = hasCalled ? await this.#afterCalls(pass, done, changed) : [];
     if (!hasCalled) this.#options.limits.endFollowUps(keyText(pass.key));
     if (changed && !hasCalled) await this.#steps.observeAgain(pass);
+    const { generation } = pass.live.metadata;
     await this.#letGo(pass, rendered, signal);
+    // The answer to that write may hold an edit, which is not applied and has no event of its own.
+    if (pass.live.metadata.generation !== generation) return { kind: "done", requeueAfterMs: 0 };
     const statusWaitMs = await this.#steps.writeStatus(pass, outcome, signal);
     pass.hasStatus = true;
     if (outcome.kind !== "applied") await this.#callUrgent(pass, signal);
@@ -209,9 +212,10 @@ export class Driver {
     this.#tellActions(pass, outcome);
     const statusWaitMs = await this.#steps.writeStatus(pass, outcome, signal);
     pass.hasStatus = true;
-    await this.#callUrgent(pass, signal);
+    const hasCalled = await this.#callUrgent(pass, signal);
     if (statusWaitMs > 0) return { kind: "refused", retryAfterMs: statusWaitMs };
-    if (refusal.isPolled !== true) return { kind: "refused" };
+    // No event follows a call that had no effect.
+    if (refusal.isPolled !== true && !hasCalled) return { kind: "refused" };
     return { kind: "done", requeueAfterMs: REFUSED_RETRY_MS };
   }
 
@@ -235,11 +239,12 @@ export class Driver {
     return followUpMs(limits, key, done, { calls, wanted: this.#steps.render(pass) });
   }
 
-  /** Runs after the status write, so that a failing call does not hide a refusal. */
-  async #callUrgent(pass: Pass, signal: AbortSignal): Promise<void> {
+  /** Runs after the status write, so that a failing call hides no refusal. True after a call. */
+  async #callUrgent(pass: Pass, signal: AbortSignal): Promise<boolean> {
     pass.owesUpkeep = false;
-    const calls = this.#steps.spec.urgentCalls?.(pass.observed, this.#steps.now());
-    await this.#steps.call(calls ?? [], signal);
+    const calls = this.#steps.spec.urgentCalls?.(pass.observed, this.#steps.now()) ?? [];
+    await this.#steps.call(calls, signal);
+    return calls.length > 0;
   }
 
   /** True if, after this pass's writes, another pass would render or call something different. */

@@ -128,8 +128,8 @@ export interface PolicyChild {
   readonly adopt?: boolean;
   /**
    * The resourceVersion of the live object from which a shared value was copied, such as the
-   * replicas that an autoscaler sets. If the object has changed since, nothing is written and
-   * another pass follows.
+   * replicas that an autoscaler sets. If the object has changed or gone since, nothing is written
+   * and another pass follows.
    */
   readonly basedOn?: string;
   /**
