@@ -418,7 +418,8 @@ spec:
                       minimum: 1
                       maximum: 1000
                 deletionPolicy:
-                  description: Whether the data is kept when this object is deleted. Default Retain.
+                  description: Whether the data is kept when this object is deleted. Default Retain. The ClassRuntime
+                    of a package says Retain, because only the package decides.
                   type: string
                   enum:
                     - Retain

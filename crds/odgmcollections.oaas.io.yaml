@@ -107,7 +107,9 @@ spec:
                     - Exact
                     - Folded
                 deletionPolicy:
-                  description: Whether the data is kept when this object is deleted. Default Retain.
+                  description: Whether the data is kept when this object is deleted. Default Retain. The
+                    OdgmCollection of a package or ClassRuntime says Retain, because only the object
+                    that you wrote decides.
                   type: string
                   enum:
                     - Retain
@@ -1703,7 +1705,7 @@ spec:
                         type: string
                         maxLength: 192
                       deletionPolicy:
-                        description: Whether its data is kept when the class is removed.
+                        description: "Always Retain: only the object that you wrote for the class can erase its data."
                         type: string
                         enum:
                           - Retain

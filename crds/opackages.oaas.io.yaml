@@ -1314,7 +1314,9 @@ spec:
                               maxLength: 32
                             maxProperties: 8
                       deletionPolicy:
-                        description: Whether the data is kept when the deployment is removed. Default Retain.
+                        description: Whether the data is kept when the package is deleted or the deployment is removed.
+                          Default Retain. A removal erases only if the operator has seen Delete in
+                          the spec just before it.
                         type: string
                         enum:
                           - Retain
@@ -4159,6 +4161,43 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
+                erasable:
+                  description: The data under deletionPolicy Delete, which the next edit erases if it removes the
+                    deployment.
+                  type: array
+                  items:
+                    description: The data of one deployment in one environment.
+                    type: object
+                    properties:
+                      class:
+                        description: Wire id of the class.
+                        type: string
+                        maxLength: 512
+                      deployment:
+                        description: Name of the deployment.
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        minLength: 1
+                        maxLength: 63
+                      environment:
+                        description: The environment.
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        minLength: 1
+                        maxLength: 63
+                      generation:
+                        description: The last generation of the package in which the operator has seen it under Delete.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                    required:
+                      - class
+                      - deployment
+                      - environment
+                      - generation
+                  maxItems: 2048
+                  x-kubernetes-list-type: atomic
                 observedGeneration:
                   description: The generation of spec that this status is about; -1 until a controller has seen the
                     object.
@@ -4174,7 +4213,7 @@ spec:
                     type: object
                     properties:
                       deletionPolicy:
-                        description: The last policy of its deployment; Retain if absent.
+                        description: "Never set: status.erasable has the deployments under Delete."
                         type: string
                         enum:
                           - Retain

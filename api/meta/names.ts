@@ -89,6 +89,10 @@ export const ANNOTATIONS = {
   /** Lets a deletion proceed although the finalizer's cleanup cannot be completed. */
   abandonOaas: "oaas.io/abandon",
   abandonRawstor: "rawstor.io/abandon",
+  /** On an identity record and its volumes: which objects may erase the data, as JSON. */
+  stamps: "oaas.io/stamps",
+  /** On a volume of a data pod: its reclaim policy before the operator set Retain. */
+  originalReclaimPolicy: "oaas.io/original-reclaim-policy",
   /** "true" on the claim of a data pod: moves that pod to a less crowded node or zone. */
   move: "oaas.io/move",
   /** On a StatefulSet during such a move: the spare's ordinal, and the emptied claim's uid. */
@@ -166,13 +170,13 @@ export const ANNOTATIONS = {
 
 /** Finalizers, one per kind that needs one. */
 export const FINALIZERS = {
-  /** OPackage: ClassRuntimes in other clusters, and packages that depend on this one. */
+  /** OPackage: data under Delete, ClassRuntimes in other clusters, and dependent packages. */
   opackage: "oaas.io/opackage",
   /**
-   * Finalizers of ClassRuntime and OdgmCollection. Only the second is in use: it holds a grid's
-   * class with deletionPolicy Delete until the grid has dropped it.
+   * A hand-written ClassRuntime or OdgmCollection: its data under Delete. The first has the name of
+   * the framework's own finalizer, so that an older operator removes it.
    */
-  classRuntime: "oaas.io/class-runtime",
+  classRuntime: "oaas.io/children",
   odgmCollection: "oaas.io/odgm-collection",
   ostTarget: "rawstor.io/ost-target",
   rawstorVolume: "rawstor.io/rawstor-volume",
@@ -189,6 +193,7 @@ export const FIELD_MANAGERS = {
   classRuntime: "oaas-class-runtime",
   odgmCollection: "oaas-odgm-collection",
   odgmGroup: "oaas-odgm-group",
+  stamps: "oaas-stamps",
   odgmBackup: "oaas-odgm-backup",
   odgmRestore: "oaas-odgm-restore",
   routes: "oaas-routes",

@@ -67,15 +67,19 @@ export async function runningDeployments(
     throw cause;
   });
   if (runtimes === undefined) return deploymentsOf(live);
+  const written = deploymentsOf(live);
   const local = runtimes
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .map(({ metadata, spec }) => ({
       name: metadata.labels?.[LABELS.instance] ?? "",
       cls: spec.class,
-      deletionPolicy: spec.deletionPolicy,
+      // A runtime says Retain under any policy, because only its package decides.
+      deletionPolicy: written.find(
+        ({ name, cls }) => name === metadata.labels?.[LABELS.instance] && cls === spec.class,
+      )?.deletionPolicy,
       home: spec.collection?.group ? undefined : (spec.environment ?? DEFAULT_ENVIRONMENT),
     }));
-  const remote = deploymentsOf(live).filter((one) =>
+  const remote = written.filter((one) =>
     live.status?.remoteRuntimes?.some(({ deployment }) => deployment === one.name),
   );
   return [...new Map([...remote, ...local].map((one) => [one.name, one])).values()];

@@ -205,7 +205,7 @@ export function runtimeOfEndpoints({ metadata }: Live, reader: Reader): readonly
 function observeGoals(
   runtime: ClassRuntime,
   reader: Reader,
-): Pick<ObservedRuntime, "grid" | "goalsRecord"> {
+): Pick<ObservedRuntime, "grid" | "goalsRecord" | "storedGoals"> {
   const { namespace = "" } = runtime.metadata;
   const grid = runtime.spec.collection?.grid;
   // The record is read by name, because it may have been retained by an earlier runtime.
@@ -213,6 +213,7 @@ function observeGoals(
   return {
     grid: grid === undefined ? undefined : reader.get(COLLECTIONS, { namespace, name: grid }),
     goalsRecord: record && (record.data ?? {}),
+    storedGoals: record,
   };
 }
 

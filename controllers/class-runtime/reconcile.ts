@@ -1,10 +1,22 @@
 // Declaration of the ClassRuntime controller for the framework.
 
-import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
-import { ODGM_COLLECTION, type ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import { FIELD_MANAGERS, FINALIZERS, LABELS } from "#api/meta/index.ts";
+import { hasDataOnVolumes, ODGM_COLLECTION, type ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_ADDRESS_SELECTOR } from "#api/workload/oaas/classes/class-address.ts";
+import { erasingFinalizer, observeEnding } from "#controllers/erasure/finalizer.ts";
+import {
+  ERASURE_PERMISSIONS,
+  KEEPS_ALL_DATA,
+  type ErasurePort,
+} from "#controllers/erasure/port.ts";
 import { withTelemetry } from "#controllers/objects/classes/telemetry.ts";
-import { HAND_MADE_ENDPOINTS, refusalAtOrigins } from "#controllers/objects/index.ts";
+import type { DataWrite } from "#controllers/objects/index.ts";
+import {
+  HAND_MADE_ENDPOINTS,
+  keepWrites,
+  refusalAtOrigins,
+  retainWrites,
+} from "#controllers/objects/index.ts";
 import type {
   AnyController,
   ChildKind,
@@ -104,6 +116,7 @@ const INDEXES = [
 ];
 
 const PERMISSIONS: readonly PermissionRule[] = [
+  ...ERASURE_PERMISSIONS,
   {
     apiGroups: [""],
     resources: ["configmaps"],
@@ -134,13 +147,14 @@ export function classRuntimeController(
   rules: RulesPort = offlineRules(),
   bundles: BundlePort = NO_BUNDLES,
   logs: LogPort = NO_LOGS,
+  erasure: ErasurePort = KEEPS_ALL_DATA,
 ): AnyController {
   return defineController<
     ClassRuntime,
     ObservedRuntime,
     RuntimePlan,
     ClassRuntimeFields,
-    BundleCall | ReadLogs,
+    BundleCall | ReadLogs | DataWrite,
     GoalsPort,
     ClassRuntimeDefaults
   >({
@@ -157,7 +171,11 @@ export function classRuntimeController(
     port,
     sources: [port, rules],
     defaults,
-    observe: (key, reader) => observe(key, reader, defaults, port, rules, bundles, logs),
+    async observe(key, reader) {
+      const observed = observe(key, reader, defaults, port, rules, bundles, logs);
+      if (observed === undefined) return undefined;
+      return { ...observed, stamped: await observeEnding(observed.runtime, reader, erasure) };
+    },
     plan,
     render: renderChildren,
     explain: (_observed, _plan, refusal) =>
@@ -165,10 +183,13 @@ export function classRuntimeController(
         ? refusalAtOrigins(refusal, COLLECTION_ORIGINS)
         : refusal,
     calls: (decided) => [...decided.logReads, ...decided.bundleCalls],
+    urgentCalls: upkeepOf,
     keepsReady: true,
     act: async (calls, _port, signal) => {
       for (const call of calls) {
-        await (call.kind === "logs" ? logs.call(call, signal) : bundles.call(call, signal));
+        if (call.kind === "logs") await logs.call(call, signal);
+        else if (call.kind !== "data-write") await bundles.call(call, signal);
+        else if (!(await erasure.write([call], signal))) return;
       }
     },
     computeStatus: (observed, decided, outcome) => {
@@ -176,7 +197,21 @@ export function classRuntimeController(
       return withTelemetry(status, observed.runtime.spec.telemetry, defaults.collector);
     },
     requeueAfterMs: (observed, decided) => recheckMsOf(decided) ?? connectionRecheckMs(observed),
+    finalizer: erasingFinalizer<ObservedRuntime, DataWrite>(
+      FINALIZERS.classRuntime,
+      ({ runtime }) => runtime,
+      (write) => write,
+    ),
   });
+}
+
+/** What an applied pass does by rendering: it takes back the Delete of an older operator. */
+function upkeepOf({ runtime, collection, storedGoals }: ObservedRuntime): readonly DataWrite[] {
+  const goals = hasDataOnVolumes(runtime.spec) ? storedGoals : undefined;
+  return [
+    ...retainWrites(collection === undefined ? [] : [collection]),
+    ...keepWrites(goals, runtime.metadata.uid ?? ""),
+  ];
 }
 
 function recheckMsOf(decided: RuntimePlan): number | undefined {

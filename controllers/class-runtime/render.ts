@@ -291,7 +291,7 @@ function renderCollection(
       callFormat: deferNewFormats ? FIRST_CALL_FORMAT : runnersFormatOf(pods),
       collection: spec.class,
       defaultObjectIds: hasCode ? ("Exact" as const) : undefined,
-      deletionPolicy: effectiveClassRuntime(spec).deletionPolicy,
+      deletionPolicy: "Retain" as const,
       pods: spec.pods,
       resolvedClass: classWithFunctions(runtime, plan, withTables(runtime.spec, sources)),
       routes: nonEmpty(routesOf(runtime, plan)),

@@ -56,7 +56,6 @@ describe("builders", () => {
       template,
       podManagementPolicy: "Parallel",
       updateStrategy: "OnDelete",
-      whenDeleted: "Retain",
     }),
     service({ ...meta, selector: { app: "a" }, ports: [{ name: "grpc", port: 80 }] }),
     serviceAccount(meta),

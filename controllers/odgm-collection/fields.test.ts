@@ -204,6 +204,7 @@ describe("every served field", () => {
   /** Fields whose removal has no effect here, each with the reason. */
   const silent = new Map([
     ["defaultObjectIds", "only new data has it: plan/object-ids.test.ts"],
+    ["deletionPolicy", "only the finalizer reads it: reconcile.test.ts"],
     ["routes[].disabled", "false is the default; another test has true"],
     ["routes[].durable", "false is the default; the test below has true"],
     ["routes[].latencyGoalMs", "only gateways hear of it: operators/oaas/routes.test.ts"],

@@ -45,6 +45,7 @@ export function observePod(pod: Live<Pod>): ObservedPod {
     ready: ready ?? false,
     revision: pod.metadata.labels?.["controller-revision-hash"] ?? "",
     deleting: pod.metadata.deletionTimestamp !== undefined,
+    ...(pod.spec?.volumes?.some((one) => one.persistentVolumeClaim) ? { hasClaim: true } : {}),
     ...(trouble === undefined
       ? {}
       : { trouble: { ...trouble, message: `pod ${pod.metadata.name}: ${trouble.message}` } }),

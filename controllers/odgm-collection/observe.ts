@@ -4,7 +4,7 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 
 import { ANNOTATIONS, LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { CLASS_RUNTIME, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
+import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
 import { classAddressName, parseClassAddress } from "#api/workload/oaas/classes/class-address.ts";
 import { collectionNames, podOwnerName } from "#api/workload/oaas/programs/odgm-names.ts";
 import { ODGM_ENV } from "#api/workload/oaas/programs/odgm.ts";
@@ -17,6 +17,7 @@ import { observePodEdit } from "./observe-pod-edit.ts";
 import { memberTarget, observePod, ordinalOf } from "./observe-pods.ts";
 import { observeRetained } from "./observe-retained.ts";
 import { observeGroup } from "./observe-site.ts";
+import { observeStamp, observeStores, RUNTIME } from "./observe-stamps.ts";
 import type { ObservedClass, ObservedShared } from "./plan/grid/observed.ts";
 import { parseClassOwner, parseIdentity } from "./plan/identity.ts";
 import type {
@@ -30,15 +31,12 @@ import type {
 import { openAccessOf } from "./plan/open-collections.ts";
 import { wantedOrdinals } from "./plan/ordinals.ts";
 import { collectionIdentity } from "./plan/san.ts";
-import { CERTIFICATE_ANNOTATIONS, ORIGINAL_RECLAIM_POLICY, type CollectionPort } from "./port.ts";
+import { CERTIFICATE_ANNOTATIONS, type CollectionPort } from "./port.ts";
 import { podSelector, type CollectionDefaults } from "./render.ts";
 import { SiteMemory } from "./site-memory.ts";
 
 /** The controller's own kind. */
 export const COLLECTION: Kind<OdgmCollection> = defineKind<OdgmCollection>(ODGM_COLLECTION);
-
-/** The kind ClassRuntime, which is read only with `requireCollectionRules`. */
-export const RUNTIME: Kind<ClassRuntime> = defineKind<ClassRuntime>(CLASS_RUNTIME);
 
 /** Reads the state that one reconcile pass needs; undefined if the collection is gone. */
 export async function observe(
@@ -108,7 +106,7 @@ function needsRules(collection: Live<OdgmCollection>, reader: Reader): boolean {
   return openAccessOf(collection, runtimes) === "refused";
 }
 
-/** The collections of the runtime's class in its namespace. */
+/** The collections of the runtime's class in its namespace, and their grids. */
 export function collectionsOfRuntime(
   { metadata, spec }: Live<ClassRuntime>,
   reader: Reader,
@@ -116,7 +114,7 @@ export function collectionsOfRuntime(
   return reader
     .list(COLLECTION, { namespace: metadata.namespace ?? "" })
     .filter((found) => found.spec.collection === spec.class)
-    .map(keyOf);
+    .flatMap((found) => [keyOf(found), { ...keyOf(found), name: podOwnerName(found) }]);
 }
 
 function keyOf({ metadata }: Live<OdgmCollection>): ObjectKey {
@@ -145,25 +143,13 @@ function observeClass(
     ({ spec }) => spec.collection === found.spec.collection,
   )?.metadata.name;
   const own = map === undefined || goesWithAnother(map, found) ? undefined : map;
-  const spec = isOrphaning(found, own)
-    ? { ...found.spec, deletionPolicy: "Retain" as const }
-    : found.spec;
   return {
-    collection: { ...found, metadata: { ...found.metadata, namespace }, spec },
+    collection: { ...found, metadata: { ...found.metadata, namespace } },
+    stamp: observeStamp(found, reader),
     owner: parseClassOwner(own?.data),
     isAddressElsewhere: isAddressElsewhere(found, reader, systemNamespace),
     ...(first === undefined || first === name ? {} : { rival: first }),
   };
-}
-
-/**
- * Whether it is being deleted with `--cascade=orphan`, which keeps its data under any policy. The
- * garbage collector releases the record before it removes the finalizer `orphan`.
- */
-function isOrphaning({ metadata }: Live<OdgmCollection>, record: Live | undefined): boolean {
-  if (metadata.deletionTimestamp === undefined) return false;
-  const isReleased = record !== undefined && (record.metadata.ownerReferences ?? []).length === 0;
-  return isReleased || metadata.finalizers?.includes("orphan") === true;
 }
 
 /**
@@ -207,6 +193,7 @@ async function observeOwn(
   const record = stored === undefined || goesWithAnother(stored, collection) ? undefined : stored;
   const secret = reader.get(KINDS.Secret, { ...key, name: names.tlsSecret });
   const set = reader.get(KINDS.StatefulSet, { ...key, name: names.statefulSet });
+  const ownSet = set && goesWithAnother(set, collection) ? undefined : set;
   const certificate = secret === undefined ? undefined : observeCertificate(secret);
   const client =
     collection.spec.private === true
@@ -234,6 +221,7 @@ async function observeOwn(
     ...(refusal === undefined ? {} : { refusal }),
     podEdit: await observePodEdit(collection, { set, claims }, reader, port),
     claims: claims.map((claim) => observeClaim(claim, reader)),
+    stores: observeStores(found, { record, set: ownSet, claims }, reader),
     keepsData: keepsData(set, [stored, ...claims]),
     retained: observeRetained(found, record, reader),
     ...(record === undefined ? {} : { identity: parseIdentity(record.data) }),
@@ -362,7 +350,7 @@ function observeVolume(name: string, reader: Reader): ObservedVolume | undefined
   if (name === "") return undefined;
   const volume = reader.get(KINDS.PersistentVolume, { namespace: "", name });
   if (volume === undefined) return undefined;
-  const original = volume.metadata.annotations?.[ORIGINAL_RECLAIM_POLICY];
+  const original = volume.metadata.annotations?.[ANNOTATIONS.originalReclaimPolicy];
   return {
     name,
     reclaimPolicy: volume.spec?.persistentVolumeReclaimPolicy ?? "Retain",

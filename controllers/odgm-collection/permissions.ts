@@ -18,13 +18,6 @@ export const permissions: readonly {
   },
   {
     apiGroups: [""],
-    resources: ["persistentvolumes"],
-    verbs: ["patch"],
-    scope: "Cluster",
-    reason: "deletionPolicy Retain sets the reclaim policy of the volumes behind the claims",
-  },
-  {
-    apiGroups: [""],
     resources: ["pods"],
     verbs: ["delete"],
     reason: "members restart one at a time, when every group has caught up",

@@ -114,12 +114,7 @@ export interface CollectionPort {
     readonly uid: string;
     readonly size: string;
   }): Promise<void>;
-  /** Sets a volume's reclaim policy, which applies when its claim is deleted. */
-  setReclaimPolicy(volume: string, policy: "Retain" | "Delete", original: string): Promise<void>;
 }
 
 /** Annotations of TLS Secrets that `observe` reads through a metadata-only watch. */
 export { CERTIFICATE_ANNOTATIONS } from "#api/meta/index.ts";
-
-/** Annotation of a volume: its reclaim policy before we changed it. */
-export const ORIGINAL_RECLAIM_POLICY = "oaas.io/original-reclaim-policy";

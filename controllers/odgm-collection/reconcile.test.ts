@@ -14,6 +14,7 @@ import { Manager } from "#controllers/runtime/lifecycle/operator-process.ts";
 import { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 import { fakeWorld, settle } from "#controllers/runtime/testing/fake-clock.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
+import { KubeErasurePort } from "#controllers/erasure/port.ts";
 import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
 
 import { COLLECTION } from "./observe.ts";
@@ -172,16 +173,6 @@ class FakePort implements CollectionPort {
     );
   }
 
-  setReclaimPolicy(volume: string, policy: "Retain" | "Delete"): Promise<void> {
-    return this.#change(`reclaim ${volume} ${policy}`, () =>
-      this.#server.userPatch(
-        KINDS.PersistentVolume,
-        { namespace: "", name: volume },
-        { spec: { persistentVolumeReclaimPolicy: policy } },
-      ),
-    );
-  }
-
   store(ordinal: number): Store {
     const found = this.stores.get(ordinal);
     if (found !== undefined) return found;
@@ -305,7 +296,13 @@ function operator(settings: Partial<CollectionDefaults> = {}): () => Promise<voi
     rng: seededRng(1),
     freezeObjects: true,
   });
-  manager.add(odgmCollectionController({ ...DEFAULTS, ...settings }, port));
+  manager.add(
+    odgmCollectionController(
+      { ...DEFAULTS, ...settings },
+      port,
+      new KubeErasurePort(manager.client),
+    ),
+  );
   const stopping = new AbortController();
   const running = manager.run(stopping.signal);
   return async () => {
@@ -529,11 +526,16 @@ describe("changes", () => {
 });
 
 describe("the end", () => {
+  const reclaimPolicies = () =>
+    new Set(
+      server.readAll(KINDS.PersistentVolume).map(({ spec }) => spec?.persistentVolumeReclaimPolicy),
+    );
+
   it("under Retain keeps record and volumes, and the data is found again", async () => {
     apply({ deletionPolicy: "Retain" });
     await settled();
     const before = record();
-    expect(port.calls).toContain("reclaim pv-0 Retain");
+    expect(reclaimPolicies()).toEqual(new Set(["Retain"]));
     server.userDelete(ODGM_COLLECTION, KEY);
     await settled();
     expect(server.readAll(KINDS.StatefulSet)).toEqual([]);
@@ -549,9 +551,10 @@ describe("the end", () => {
   it("under Delete leaves nothing of ours", async () => {
     apply({ deletionPolicy: "Delete" });
     await settled();
-    expect(port.calls.filter((call) => call.startsWith("reclaim"))).toEqual([]);
+    expect(reclaimPolicies()).toEqual(new Set(["Retain"]));
     server.userDelete(ODGM_COLLECTION, KEY);
     await settled();
+    expect(reclaimPolicies()).toEqual(new Set(["Delete"]));
     expect(record()).toBeUndefined();
     for (const kind of [KINDS.StatefulSet, KINDS.Service, KINDS.ServiceAccount]) {
       expect(server.readAll<object>(kind)).toEqual([]);

@@ -10,18 +10,19 @@ import type {
 import type { StorageClass } from "kubernetes-types/storage/v1.js";
 
 import { assertNever } from "#api/base/index.ts";
-import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS, LABELS, REASONS } from "#api/meta/index.ts";
-import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { FIELD_MANAGERS, FINALIZERS, LABELS } from "#api/meta/index.ts";
+import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_ADDRESS_SELECTOR } from "#api/workload/oaas/classes/class-address.ts";
 import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
+import { ERASURE_POLL_MS, erasingFinalizer } from "#controllers/erasure/finalizer.ts";
+import {
+  ERASURE_PERMISSIONS,
+  KEEPS_ALL_DATA,
+  type ErasurePort,
+} from "#controllers/erasure/port.ts";
 import { withTelemetry } from "#controllers/objects/classes/telemetry.ts";
-import type {
-  AnyController,
-  Finalizer,
-  Live,
-  Reader,
-  WatchedKind,
-} from "#controllers/runtime/index.ts";
+import { parentOf, type DataWrite } from "#controllers/objects/index.ts";
+import type { AnyController, Live, Reader, WatchedKind } from "#controllers/runtime/index.ts";
 import { defineController, index, KINDS, watch } from "#controllers/runtime/index.ts";
 
 import { served, unserved } from "./fields.ts";
@@ -32,7 +33,6 @@ import {
   collectionsOfRecord,
   collectionsOfRuntime,
   observe,
-  RUNTIME,
 } from "./observe.ts";
 import { isNodeChanged, POD_NODE_INDEX, podNodeKeys, podsOfNode } from "./observe-nodes.ts";
 import {
@@ -42,14 +42,14 @@ import {
   claimSetsOf,
 } from "./observe-retained.ts";
 import { sitesBeside } from "./observe-site.ts";
+import { observeErasure, RUNTIME } from "./observe-stamps.ts";
 import { permissions } from "./permissions.ts";
 import type { CollectionCall } from "./plan/calls.ts";
 import { planTrustUpdate } from "./plan/certificates.ts";
-import { awaitsErasure } from "./plan/grid/class.ts";
 import type { ObservedShared } from "./plan/grid/observed.ts";
 import { planShared, type SharedPlan } from "./plan/grid/choose-plan.ts";
-import { gridSeen } from "./plan/grid/view.ts";
 import type { ObservedCollection } from "./plan/observed.ts";
+import { planUpkeep } from "./plan/upkeep.ts";
 import type { CollectionPort } from "./port.ts";
 import { COMPONENT, renderShared, type CollectionDefaults } from "./render.ts";
 import { SiteMemory } from "./site-memory.ts";
@@ -67,7 +67,7 @@ export interface CollectionCallFor {
 type PlanFor = SharedPlan & { readonly collection: ObservedCollection };
 
 async function make(
-  entry: CollectionCallFor,
+  entry: CollectionCallFor & { readonly call: Exclude<CollectionCall, DataWrite> },
   port: CollectionPort,
   memory: SiteMemory,
 ): Promise<void> {
@@ -82,8 +82,6 @@ async function make(
       const request = { namespace, secretName, identity, labels, owner };
       return await port.issueCertificate(extra === undefined ? request : { ...request, extra });
     }
-    case "set-reclaim-policy":
-      return await port.setReclaimPolicy(call.volume, call.policy, call.original);
     case "format":
       return await port.format(call.target, call.collection, call.identity);
     case "propose":
@@ -154,31 +152,39 @@ function ofSecret(secret: Secret, reader: Reader): ReturnType<typeof collections
     });
 }
 
-/** Holds a class of a grid with deletionPolicy Delete until the grid has dropped it. */
-const ERASURE: Finalizer<ObservedShared, CollectionCallFor, CollectionDefaults> = {
-  name: FINALIZERS.odgmCollection,
-  needed: ({ inGrid, collection }) =>
-    inGrid !== undefined && collection.spec.deletionPolicy === "Delete",
-  finalize: ({ inGrid, collection }) => {
-    const isAwaited =
-      inGrid?.grid !== undefined &&
-      inGrid.self.collection.spec.deletionPolicy === "Delete" &&
-      awaitsErasure(gridSeen(inGrid.grid), inGrid.self);
-    if (!isAwaited) return { kind: "done" };
-    const message = `waiting for OdgmCollection ${collection.spec.grid ?? ""} to delete its data`;
-    return { kind: "waiting", reason: REASONS.Deleting, message };
-  },
-  timeoutMs: 10 * 60 * 1000,
-  escapeAnnotation: ANNOTATIONS.abandonOaas,
-};
+/** Adds the data to erase. Returns undefined if the collection has gone during its observation. */
+async function withErasure(
+  observed: ObservedShared | undefined,
+  reader: Reader,
+  erasure: ErasurePort,
+): Promise<ObservedShared | undefined> {
+  // Members may answer late, and by then an erasure may have released the volumes.
+  const uid = observed && reader.get(COLLECTION, observed.collection.metadata)?.metadata.uid;
+  if (observed === undefined || observed.collection.metadata.uid !== uid) return undefined;
+  return { ...observed, stamped: await observeErasure(observed, reader, erasure) };
+}
+
+/** The plan of a pass. The upkeep comes first, so that no store or class precedes its stamps. */
+function planPass(observed: ObservedShared, now: Date): PlanFor {
+  const planned = planShared(observed, now);
+  const upkeep = planUpkeep(observed);
+  const wake = upkeep.length === 0 ? {} : { wakeAtMs: now.getTime() + ERASURE_POLL_MS };
+  const calls = [...upkeep, ...planned.calls];
+  return { ...planned, ...wake, calls, collection: observed.collection };
+}
 
 function watchesOf(defaults: CollectionDefaults): readonly WatchedKind<never>[] {
   const pods = `${LABELS.component}=${COMPONENT}`;
   return [
     watch({ kind: COLLECTION, wakes: collectionsOfGrid }),
-    ...(defaults.requireCollectionRules === true
-      ? [watch({ kind: RUNTIME, wakes: collectionsOfRuntime })]
-      : []),
+    watch<ClassRuntime>({
+      kind: RUNTIME,
+      wakes: collectionsOfRuntime,
+      // A stamp follows the runtime's owner.
+      matters: (runtime, before) =>
+        defaults.requireCollectionRules === true ||
+        parentOf(runtime)?.uid !== parentOf(before)?.uid,
+    }),
     watch<Pod>({ kind: KINDS.Pod, labelSelector: pods, wakes: ofPod }),
     watch<Node>({ kind: KINDS.Node, wakes: ofNode, matters: isNodeChanged }),
     watch<PersistentVolumeClaim>({
@@ -207,6 +213,7 @@ function watchesOf(defaults: CollectionDefaults): readonly WatchedKind<never>[] 
 export function odgmCollectionController(
   defaults: CollectionDefaults,
   port: CollectionPort,
+  erasure: ErasurePort = KEEPS_ALL_DATA,
 ): AnyController {
   const memory = new SiteMemory();
   return defineController<
@@ -236,27 +243,38 @@ export function odgmCollectionController(
       index({ kind: COLLECTION, name: CLAIM_USERS_INDEX, values: claimSetsOf }),
     ],
     sources: [{ start: (wake) => port.start(wake) }],
-    permissions,
+    permissions: [...permissions, ...ERASURE_PERMISSIONS],
     served,
     unserved,
     statusRecords: ["classes", "site"],
     port,
     defaults,
-    observe: (key, reader, at) => observe(key, reader, at, defaults, memory),
-    plan: (observed, now) => ({ ...planShared(observed, now), collection: observed.collection }),
+    observe: async (key, reader, at) =>
+      withErasure(await observe(key, reader, at, defaults, memory), reader, erasure),
+    plan: planPass,
     render: renderShared,
     calls: ({ calls, collection }) => calls.map((call) => ({ collection, call })),
     urgentCalls: (observed, now) =>
-      planTrustUpdate(observed, now).map((call) => ({ collection: observed.collection, call })),
+      [...planTrustUpdate(observed, now), ...planUpkeep(observed)].map((call) => ({
+        collection: observed.collection,
+        call,
+      })),
     keepsReady: true,
-    act: async (calls, at) => {
-      for (const call of calls) await make(call, at, memory);
+    async act(calls, at, signal) {
+      for (const { call, collection } of calls) {
+        if (call.kind !== "data-write") await make({ call, collection }, at, memory);
+        else if (!(await erasure.write([call], signal))) return;
+      }
     },
     events: ({ classes }, plan) => (classes === undefined ? retainedEvents(plan.view, plan) : []),
     computeStatus: statusWith(defaults),
     statusGraceMs: ({ collection }, { groups, view }) =>
       electionGraceMs(collection.status, groups, view.members),
-    finalizer: ERASURE,
+    finalizer: erasingFinalizer<ObservedShared, CollectionCallFor>(
+      FINALIZERS.odgmCollection,
+      ({ collection }) => collection,
+      (call, { collection }) => ({ collection, call }),
+    ),
     requeueAfterMs: (_observed, { wakeAtMs }, now) =>
       wakeAtMs === undefined ? undefined : Math.max(0, wakeAtMs - now.getTime()),
   });

@@ -75,20 +75,25 @@ describe("render goldens", () => {
 });
 
 describe("deletionPolicy", () => {
-  it.each([
-    ["Retain", { ownership: "Label", prune: "Keep", adopt: true }],
-    ["Delete", { adopt: true }],
-  ] as const)("%s decides about claims and the identity record", (deletionPolicy, how) => {
-    const found = children(observe("minimal.yaml", { deletionPolicy }));
-    const { object: _object, ...record } =
-      found.find(({ object }) => object.kind === "ConfigMap") ?? {};
-    expect(record).toEqual({ ...how, prerequisite: true });
-    const { spec } = childOf<StatefulSet>(found, "StatefulSet");
-    expect(spec?.persistentVolumeClaimRetentionPolicy).toEqual({
-      whenDeleted: deletionPolicy,
-      whenScaled: "Retain",
-    });
-  });
+  it.each(["Retain", "Delete"] as const)(
+    "%s leaves claims and the identity record alone",
+    (deletionPolicy) => {
+      const found = children(observe("minimal.yaml", { deletionPolicy }));
+      const { object: _object, ...record } =
+        found.find(({ object }) => object.kind === "ConfigMap") ?? {};
+      expect(record).toEqual({
+        ownership: "Label",
+        prune: "Keep",
+        adopt: true,
+        prerequisite: true,
+      });
+      const { spec } = childOf<StatefulSet>(found, "StatefulSet");
+      expect(spec?.persistentVolumeClaimRetentionPolicy).toEqual({
+        whenDeleted: "Retain",
+        whenScaled: "Retain",
+      });
+    },
+  );
 });
 
 describe("pods", () => {

@@ -22,6 +22,7 @@ import {
   classServiceSelector,
   configMap,
   container,
+  isCondemned,
   LIVENESS_PACE,
   podDisruptionBudget,
   podTemplate,
@@ -39,7 +40,7 @@ import { renderNetworkPolicies } from "./render/network-policies.ts";
 import { renderSpread } from "./render/spread.ts";
 import { STOP_SECONDS, stopWaitSecondsOf } from "./render/stop-wait.ts";
 import { ownerOf, type ObservedClass, type ObservedShared } from "./plan/grid/observed.ts";
-import type { SharedPlan } from "./plan/grid/choose-plan.ts";
+import { ERASING, type SharedPlan } from "./plan/grid/choose-plan.ts";
 import { encodeClassIdentity, encodeIdentity } from "./plan/identity.ts";
 import type { Observed } from "./plan/observed.ts";
 import { firstOrdinal } from "./plan/ordinals.ts";
@@ -81,6 +82,7 @@ export interface CollectionChild {
   readonly prune?: "Delete" | "Keep";
   readonly adopt?: boolean;
   readonly prerequisite?: boolean;
+  readonly basedOn?: string;
 }
 
 /** All children, or the reason why no child may be changed. */
@@ -120,10 +122,11 @@ export function podSelector(collectionName: string): Readonly<Record<string, str
 
 /** Renders any OdgmCollection. A class of a grid has only its identity record. */
 export function renderShared(
-  { inGrid, collection, classes = [] }: ObservedShared,
+  { inGrid, collection, stores, classes = [] }: ObservedShared,
   plan: SharedPlan,
   defaults: CollectionDefaults,
 ): RenderedCollection {
+  if (isCondemned(stores?.record)) return { held: ERASING };
   if (inGrid === undefined || plan.refusal !== undefined || plan.suspended) {
     return render(plan.view, plan, defaults, classes);
   }
@@ -199,10 +202,7 @@ function inherited(labels: Readonly<Record<string, string>>): Record<string, str
   );
 }
 
-/**
- * Renders the identity record. Under Retain it outlives the collection; under Delete it is deleted
- * with it.
- */
+/** Renders the identity record. It outlives the collection, unless the data is in memory. */
 function renderIdentity(context: Context): readonly CollectionChild[] {
   const { plan, names, labels, effective } = context;
   const { namespace } = context.observed.collection.metadata;
@@ -210,9 +210,10 @@ function renderIdentity(context: Context): readonly CollectionChild[] {
   const data = encodeIdentity(plan.identity);
   const object = configMap({ name: names.identity, namespace, labels, data });
   // Claims without a record count as data of an unknown owner, so the StatefulSet waits for it.
-  const record = { object, adopt: true, prerequisite: true };
-  const kept = effective.deletionPolicy === "Retain";
-  return [kept ? { ...record, ownership: "Label", prune: "Keep" } : record];
+  // A pass that began before the record was marked or erased must not adopt it or write it again.
+  const basedOn = context.observed.stores?.record?.metadata?.resourceVersion;
+  const record = present({ object, adopt: true, prerequisite: true, basedOn });
+  return [effective.inMemory ? record : { ...record, ownership: "Label", prune: "Keep" }];
 }
 
 function renderServices(context: Context): readonly CollectionChild[] {
@@ -351,7 +352,6 @@ function renderStatefulSet(context: Context): Rendered {
     selector,
     podManagementPolicy: "Parallel",
     updateStrategy: "OnDelete",
-    whenDeleted: effective.deletionPolicy,
     template: podTemplate({
       settings: dataPodSettings(spec),
       labels,

@@ -481,12 +481,12 @@ describe("a site over the stores of a deleted OdgmCollection", () => {
   });
 });
 
-it.each([
-  ["Retain", 2],
-  ["Delete", undefined],
-] as const)("a site that was suspended under %s retains generation %s", async (policy, want) => {
-  await found("Mst", { deletionPolicy: policy });
-  sites[0].apply(specOf(0, { deletionPolicy: "Retain", suspend: true }));
-  await pass(3);
-  expect(sites[0].status?.retainedGeneration).toBe(want);
-});
+it.each(["Retain", "Delete"] as const)(
+  "a site that was suspended under %s reports its data as retained",
+  async (policy) => {
+    await found("Mst", { deletionPolicy: policy });
+    sites[0].apply(specOf(0, { deletionPolicy: "Retain", suspend: true }));
+    await pass(3);
+    expect(sites[0].status?.retainedGeneration).toBe(2);
+  },
+);

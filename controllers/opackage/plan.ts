@@ -9,6 +9,7 @@ import { refusalOf, type Halt, type Problem } from "#controllers/objects/index.t
 import { unsupportedValues } from "./fields.ts";
 import { pathInPackage, renameProblems, takenNameProblems, withCode } from "./plan/code.ts";
 import type { DeploymentPlan } from "./plan/deployments.ts";
+import { planRemoval, type Removal } from "./plan/erasure.ts";
 import { gridProblems, planGrids, planSharedDeployments, type GridPlan } from "./plan/grids.ts";
 import { lineageOf } from "./plan/lineage.ts";
 import { knownPackages, packageName, type ObservedPackage } from "./plan/observed.ts";
@@ -32,6 +33,7 @@ export interface PackagePlan {
   readonly grids: readonly GridPlan[];
   /** The writes to other clusters; none while there is a `halt`. */
   readonly calls: readonly RemoteCall[];
+  readonly removal: Removal;
 }
 
 /** Validates the package, resolves its classes and plans each deployment. */
@@ -59,13 +61,15 @@ export function plan(seen: ObservedPackage): PackagePlan {
     ...unsupportedValues(spec),
   ].map((problem) => ({ ...problem, path: pathOf(problem.path) }));
   const halt = haltOf(problems, missing, spec.suspend === true);
+  const grids = planGrids(observed, deployments);
   return {
     halt,
     problems,
     missing,
     classes,
     deployments,
-    grids: planGrids(observed, deployments),
+    grids,
+    removal: planRemoval(seen, deployments, grids),
     calls: halt === undefined ? planRemote(seen, deployments) : [],
   };
 }

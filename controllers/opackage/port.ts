@@ -5,6 +5,7 @@ import type { ConfigMap } from "kubernetes-types/core/v1.js";
 
 import { assert } from "#api/base/index.ts";
 import { ANNOTATIONS, FIELD_MANAGERS, LABELS, type RemoteWrite } from "#api/meta/index.ts";
+import type { ErasurePort } from "#controllers/erasure/port.ts";
 import type {
   Client,
   Live,
@@ -26,6 +27,8 @@ export interface SiteSettings {
   readonly remotes?: RemoteClusters | undefined;
   /** Reads the ConfigMaps that are copied, and the anchor. */
   readonly client: Pick<Client, "get">;
+  /** Erases the data under Delete. Without it, all data stays. */
+  readonly erasure?: ErasurePort | undefined;
 }
 
 /** A client that reads nothing, for a controller that is only listed or used in a dry run. */

@@ -13,6 +13,7 @@ import type {
 } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNameOf, GIVE_UP_ANNOTATION } from "#api/oaas/v1alpha1/index.ts";
 import { renderBundlePart } from "#api/workload/oaas/classes/bundle.ts";
+import { KubeErasurePort } from "#controllers/erasure/port.ts";
 import { keyOf, KINDS, Manager, type KubeObject } from "#controllers/runtime/index.ts";
 import { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 import { fakeWorld, settle } from "#controllers/runtime/testing/fake-clock.ts";
@@ -72,7 +73,12 @@ class Hub {
       rng: seededRng(1),
       freezeObjects: true,
     });
-    const sites = { clusterUid: this.#uid, remotes: this.remotes, client: manager.client };
+    const sites = {
+      clusterUid: this.#uid,
+      remotes: this.remotes,
+      client: manager.client,
+      erasure: new KubeErasurePort(manager.client),
+    };
     manager.add(opackageController(servesSites ? sites : { ...sites, remotes: undefined }));
     const stopping = new AbortController();
     const running = manager.run(stopping.signal);
@@ -712,15 +718,74 @@ describe("deletion", () => {
     expect([hub.server.readAll(PACKAGES), hub.runtimes]).toEqual([[], []]);
   });
 
-  it("of a deployment keeps its policy Delete for a site that was away", async () => {
-    const hub = await deployed({ ...THREE, deletionPolicy: "Delete" });
-    hub.remotes.setProblem("b", AWAY);
-    await hub.apply(THREE, { deployments: [] });
-    await hub.start();
-    const writes = hub.remotes.writes.length;
-    hub.remotes.setProblem("b", undefined);
-    await hub.settled();
-    expect(hub.remotes.writes.slice(writes).map(({ op }) => op)).toEqual(["Delete"]);
+  describe("under Delete", () => {
+    const DELETE = { ...THREE, deletionPolicy: "Delete" } as const;
+    const policies = (hub: Hub) =>
+      hub.remotes.list("b", RUNTIMES).map(({ spec }) => spec.deletionPolicy);
+
+    it.each(["package", "deployment"])(
+      "of a %s waits until a site that was away has it",
+      async (what) => {
+        const hub = await deployed(DELETE);
+        expect(policies(hub)).toEqual(["Retain"]);
+        hub.remotes.setProblem("b", AWAY);
+        if (what === "package") hub.server.userDelete(PACKAGES, KEY);
+        else await hub.apply(THREE, { deployments: [] });
+        await hub.start();
+        hub.remotes.setProblem("b", undefined);
+        await hub.settled();
+        expect(policies(hub)).toEqual(["Delete"]);
+        await hub.run();
+        expect(policies(hub)).toEqual([]);
+      },
+    );
+
+    it("erases nothing at a site if another edit has followed the removal", async () => {
+      const hub = await deployed(DELETE);
+      hub.remotes.setProblem("b", AWAY);
+      await hub.apply(THREE, { deployments: [] });
+      await hub.apply(THREE, { deployments: [], version: "2" });
+      const writes = hub.remotes.writes.length;
+      hub.remotes.setProblem("b", undefined);
+      await hub.settled();
+      expect(hub.remotes.writes.slice(writes).map(({ op }) => op)).toEqual(["Delete"]);
+    });
+
+    it("heeds a Retain that the hub's cache does not show", async () => {
+      const hub = await deployed({ ...DELETE, environments: ["b"] });
+      hub.remotes.setProblem("b", AWAY);
+      hub.server.userDelete(PACKAGES, KEY);
+      await hub.settled();
+      hub.server.holdWatches(PACKAGES);
+      await hub.apply({ environments: ["b"], deletionPolicy: "Retain" });
+      const writes = hub.remotes.writes.length;
+      hub.remotes.setProblem("b", undefined);
+      await hub.settled();
+      expect(JSON.stringify(hub.remotes.writes.slice(writes))).not.toContain(
+        '"deletionPolicy":"Delete"',
+      );
+    });
+
+    it("erases a site only once it has left its group, however many edits later", async () => {
+      const hub = await deployed(DELETE);
+      for (const version of ["1", "2", "3"]) {
+        await hub.apply({ ...DELETE, environments: ["hub", "a"] }, { version });
+        await hub.answer({ b: { state: "Draining" } });
+      }
+      expect(policies(hub)).toEqual(["Retain"]);
+      await hub.answer({ b: { state: "Removed" } });
+      expect(policies(hub)).toEqual(["Delete"]);
+    });
+
+    it("takes back the copy of an older hub, also while the package is suspended", async () => {
+      const hub = await deployed(DELETE);
+      await hub.apply(DELETE, { suspend: true });
+      for (const one of hub.remotes.list("b", RUNTIMES)) {
+        hub.remotes.put("b", { ...one, spec: { ...one.spec, deletionPolicy: "Delete" } });
+      }
+      await hub.settled();
+      expect(policies(hub)).toEqual(["Retain"]);
+    });
   });
 
   it("with orphans keeps the runtimes of all clusters", async () => {
@@ -739,6 +804,7 @@ describe("deletion", () => {
     const hub = await deployed({ environments: ["a"], deletionPolicy: "Delete" });
     hub.server.userDelete(PACKAGES, KEY, policy);
     await hub.settled();
+    await hub.run();
     expect([hub.server.readAll(PACKAGES), hub.runtimes]).toEqual([[], left]);
   });
 

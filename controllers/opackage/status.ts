@@ -109,6 +109,7 @@ export function computeStatus(
         observed.runtimes.slice(0, REFS_MAX).map((one) => refOf(one, observed)),
       ),
       remoteRuntimes: nonEmpty(remoteRuntimesOf(observed, isEnding ? [] : plan.calls)),
+      erasable: nonEmpty(plan.removal.erasable),
     }),
     conditions: [
       ...summary(observed, plan, { valid, planned, deployed, rules, judged }),

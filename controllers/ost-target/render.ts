@@ -338,7 +338,6 @@ function renderStatefulSet(context: Context): Rendered {
     selector: podSelector(metadata.name),
     podManagementPolicy: "Parallel",
     updateStrategy: "OnDelete",
-    whenDeleted: "Retain",
     template: build(plan.format, { [TEMPLATE_ANNOTATION]: template }),
   });
 }

@@ -79,7 +79,6 @@ export function renderExport(observed: Observed, defaults: VolumeDefaults): read
     selector,
     podManagementPolicy: "Parallel",
     updateStrategy: "RollingUpdate",
-    whenDeleted: "Retain",
     template,
   });
   return [...first, workload];

@@ -165,7 +165,6 @@ function collectionPort(clusterUid: string): CollectionPort {
     restartPod: refuse,
     deleteClaim: refuse,
     growClaim: refuse,
-    setReclaimPolicy: refuse,
   };
 }
 

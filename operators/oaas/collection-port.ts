@@ -12,7 +12,6 @@ import type {
   PodRefusal,
   Trust,
 } from "#controllers/odgm-collection/port.ts";
-import { ORIGINAL_RECLAIM_POLICY } from "#controllers/odgm-collection/port.ts";
 import { deleteExactly, KINDS, type Client, type ExactObject } from "#controllers/runtime/index.ts";
 
 import type { CertificateKeeper } from "./certificates/keeper.ts";
@@ -24,7 +23,7 @@ import type { MemberPool, PooledMember } from "./grpc/member-pool.ts";
  * report data as missing only because it has not asked yet.
  */
 const FIRST_WORD_MS = 3_000;
-/** The field manager for our changes to claims and volumes, which are not children. */
+/** The field manager for our changes to claims, which are not children. */
 const VOLUMES = `${FIELD_MANAGERS.odgmCollection}-volumes`;
 
 /** A prerequisite of the call is not available yet. The framework retries the pass. */
@@ -187,24 +186,6 @@ export class OperatorCollectionPort implements CollectionPort {
       spec: { resources: { requests: { storage: size } } },
     };
     await this.#client.apply(KINDS.PersistentVolumeClaim, claim, {
-      fieldManager: VOLUMES,
-      force: true,
-    });
-  }
-
-  async setReclaimPolicy(
-    volume: string,
-    policy: "Retain" | "Delete",
-    original: string,
-  ): Promise<void> {
-    const annotations = original === "" ? {} : { [ORIGINAL_RECLAIM_POLICY]: original };
-    const object = {
-      apiVersion: "v1",
-      kind: "PersistentVolume",
-      metadata: { name: volume, annotations },
-      spec: { persistentVolumeReclaimPolicy: policy },
-    };
-    await this.#client.apply(KINDS.PersistentVolume, object, {
       fieldManager: VOLUMES,
       force: true,
     });

@@ -15,6 +15,7 @@ import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts"
 import type { RotationPort, SitesPort } from "#controllers/environment/port.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
 import type { IssuerPort } from "#controllers/issuer/port.ts";
+import { KubeErasurePort, type ErasurePort } from "#controllers/erasure/port.ts";
 import { issuerController } from "#controllers/issuer/reconcile.ts";
 import { exposeBackupAges } from "#controllers/odgm-backup/metrics.ts";
 import { BACKUPS } from "#controllers/odgm-backup/observe.ts";
@@ -97,6 +98,8 @@ export interface ControllerSettings extends Pick<
   readonly bundles?: BundlePort;
   /** The port for the logs of pods; absent if the controllers are only listed. */
   readonly logs?: LogPort;
+  /** The port that keeps and erases data; absent if the controllers are only listed. */
+  readonly erasure?: ErasurePort;
   /** The members of groups; absent if the controllers are only listed. */
   readonly groups?: GroupPort | undefined;
   /** The other clusters. Absent without `--sites`; the fields for them are then refused. */
@@ -299,7 +302,7 @@ export function controllersOf(
   return [
     environmentController({ operatorVersion: settings.version }, hub, settings.rotation),
     issuerController(issuers),
-    opackageController({ clusterUid, remotes: hub?.remotes, client }),
+    opackageController({ clusterUid, remotes: hub?.remotes, client, erasure: settings.erasure }),
     classRuntimeController(
       {
         systemNamespace,
@@ -316,6 +319,7 @@ export function controllersOf(
       settings.rules,
       settings.bundles,
       settings.logs,
+      settings.erasure,
     ),
     odgmCollectionController(
       {
@@ -332,6 +336,7 @@ export function controllersOf(
         allowedPodSettings,
       },
       port,
+      settings.erasure,
     ),
     odgmGroupController({
       clusterUid,
@@ -377,6 +382,7 @@ export async function start(parts: Parts): Promise<void> {
     client: manager.client,
     bundles: new KubeBundlePort(manager.client),
     logs: kubeLogPort(manager.client),
+    erasure: new KubeErasurePort(manager.client),
   };
   log.info("images", { odgm: settings.odgmImage, runner: settings.runnerImage ?? "none" });
   const pool = memberPool(held.own);

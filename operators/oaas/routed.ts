@@ -9,7 +9,7 @@ import { bindingsOf } from "#controllers/class-runtime/plan.ts";
 import { functionUrl, knativeUrl } from "#controllers/class-runtime/render/names.ts";
 import { accessProblems } from "#controllers/objects/index.ts";
 import { hasRules } from "#controllers/odgm-collection/plan/generation.ts";
-import { mayBeLeftOver } from "#controllers/odgm-collection/plan/grid/class.ts";
+import { mayBeErased } from "#controllers/odgm-collection/plan/grid/class.ts";
 import {
   openAccessOf,
   wasNeverAccepted,
@@ -239,7 +239,7 @@ export function classGeneration(
 ): CollectionSpec | undefined {
   if (collection.spec.grid === undefined) return committed;
   const entry = gridClassOf(committed, collection.spec.collection);
-  if (entry === undefined || mayBeLeftOver(entry, collection)) return undefined;
+  if (entry === undefined || mayBeErased(entry, collection)) return undefined;
   return entry.spec?.resting === true ? undefined : entry.spec;
 }
 

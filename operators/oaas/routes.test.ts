@@ -111,7 +111,10 @@ const routeOf = (found: ClsRoutingTable, name: string) =>
 describe("the classes of a grid", () => {
   const collections = [
     collection("main", { collection: "shop._grid.main", gridOf: "shop" }),
-    ...["Cart", "Order"].map((name) => collection(name, { grid: "main" })),
+    ...["Cart", "Order"].map((name) => ({
+      ...collection(name, { grid: "main" }),
+      status: { assignmentGeneration: 1 },
+    })),
   ];
   const classes = [
     { position: 0, spec: { ...committed(7n), collection: "shop.Cart" } },
@@ -134,9 +137,9 @@ describe("the classes of a grid", () => {
   });
 
   it("have no route to data that the grid may be about to erase", () => {
-    const entry = { deletedWithOwner: true, spec: { ...committed(7n), collection: "shop.Cart" } };
+    const entry = { owner: "earlier", spec: { ...committed(7n), collection: "shop.Cart" } };
     const held = create(CollectionSpecSchema, { grid: { classes: [entry] } });
-    const later = collection("Cart", { grid: "main", deletionPolicy: "Delete" });
+    const later = collection("Cart", { grid: "main" });
     const served = { ...later, status: { assignmentGeneration: 7 } };
     const found = [later, served].map((one) => classGeneration(one, held)?.generation);
     expect(found).toEqual([undefined, 7n]);

@@ -50,6 +50,12 @@ export function effectiveClassRuntime(spec: ClassRuntimeSpec): EffectiveClassRun
   };
 }
 
+/** Whether the runtime has a collection whose data outlives its pods. */
+export function hasDataOnVolumes(spec: ClassRuntimeSpec): boolean {
+  const { collection } = effectiveClassRuntime(spec);
+  return collection !== undefined && collection.storage.provider !== "Memory";
+}
+
 /** Name of the OdgmCollection of the ClassRuntime with this namespace and name. */
 export function collectionNameOf(namespace: string, runtime: string): string {
   return childName({
@@ -58,5 +64,16 @@ export function collectionNameOf(namespace: string, runtime: string): string {
     parentKind: "ClassRuntime",
     parentName: runtime,
     childKey: "",
+  });
+}
+
+/** Name of the ConfigMap that records what the goals of this ClassRuntime have raised. */
+export function goalsRecordNameOf(namespace: string, runtime: string): string {
+  return childName({
+    childKind: "ConfigMap",
+    namespace,
+    parentKind: "ClassRuntime",
+    parentName: runtime,
+    childKey: "goals",
   });
 }

@@ -183,7 +183,10 @@ export interface ClassRuntimeSpec {
   readonly telemetry?: Telemetry;
   /** Settings of its runners, functions and data pods. */
   readonly pods?: PodSettings;
-  /** Whether the data is kept when this object is deleted. Default Retain. */
+  /**
+   * Whether the data is kept when this object is deleted. Default Retain. The ClassRuntime of a
+   * package says Retain, because only the package decides.
+   */
   readonly deletionPolicy?: DeletionPolicy;
   /** Pauses reconciliation; pods keep running. */
   readonly suspend?: boolean;

@@ -207,7 +207,10 @@ export interface OdgmCollectionSpec extends CollectionShape {
   readonly telemetry?: Telemetry;
   /** Settings of the data pods and of backups. With `grid`, the data pods have the grid's. */
   readonly pods?: PodSettings;
-  /** Whether the data is kept when this object is deleted. Default Retain. */
+  /**
+   * Whether the data is kept when this object is deleted. Default Retain. The OdgmCollection of a
+   * package or ClassRuntime says Retain, because only the object that you wrote decides.
+   */
   readonly deletionPolicy?: DeletionPolicy;
   /** Pauses reconciliation; pods keep running. */
   readonly suspend?: boolean;
@@ -471,7 +474,7 @@ export interface GridClassSummary {
   readonly position: Int32;
   /** Resting: the class is disabled or was removed, and its data is kept. */
   readonly state: "Serving" | "Resting";
-  /** Whether its data is kept when the class is removed. */
+  /** Always Retain: only the object that you wrote for the class can erase its data. */
   readonly deletionPolicy: DeletionPolicy;
 }
 

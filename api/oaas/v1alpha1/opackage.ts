@@ -5,6 +5,7 @@ import type {
   DnsLabel,
   DnsName,
   Int32,
+  Int64,
   KubeResource,
   NamedValue,
   ResourceRequirements,
@@ -343,7 +344,10 @@ export interface OPackageDeployment {
   readonly enforcement?: Enforcement;
   /** OpenTelemetry of the functions and data pods. */
   readonly telemetry?: Telemetry;
-  /** Whether the data is kept when the deployment is removed. Default Retain. */
+  /**
+   * Whether the data is kept when the package is deleted or the deployment is removed. Default
+   * Retain. A removal erases only if the operator has seen Delete in the spec just before it.
+   */
   readonly deletionPolicy?: DeletionPolicy;
 }
 
@@ -440,6 +444,29 @@ export interface OPackageStatus extends StatusBase {
    * @x-kubernetes-list-type atomic
    */
   readonly remoteRuntimes?: readonly RemoteRuntimeRef[];
+  /**
+   * The data under deletionPolicy Delete, which the next edit erases if it removes the deployment.
+   *
+   * @maxItems 2048
+   * @x-kubernetes-list-type atomic
+   */
+  readonly erasable?: readonly Erasable[];
+}
+
+/** The data of one deployment in one environment. */
+export interface Erasable {
+  /** The last generation of the package in which the operator has seen it under Delete. */
+  readonly generation: Int64;
+  /** Name of the deployment. */
+  readonly deployment: DnsLabel;
+  /** The environment. */
+  readonly environment: DnsLabel;
+  /**
+   * Wire id of the class.
+   *
+   * @maxLength 512
+   */
+  readonly class: string;
 }
 
 /** A ClassRuntime in another cluster. */
@@ -448,7 +475,7 @@ export interface RemoteRuntimeRef {
   readonly deployment: DnsLabel;
   /** Its environment. */
   readonly environment: DnsLabel;
-  /** The last policy of its deployment; Retain if absent. */
+  /** Never set: status.erasable has the deployments under Delete. */
   readonly deletionPolicy?: DeletionPolicy;
   /**
    * Its UID, if it holds the only copy of the data. If it disappears, the package is refused until

@@ -14,6 +14,7 @@ import type {
   SleepState,
 } from "#api/oaas/v1alpha1/index.ts";
 import type { ClassAddress } from "#api/workload/oaas/classes/class-address.ts";
+import type { StampedData, Stored } from "#controllers/objects/index.ts";
 import type { PodAllowance } from "#controllers/objects/index.ts";
 
 import type { CanaryPlan } from "./canary.ts";
@@ -120,6 +121,10 @@ export interface ObservedRuntime {
   readonly grid?: OdgmCollection | undefined;
   /** The data of the ConfigMap that records values raised by goals; undefined if there is none. */
   readonly goalsRecord?: Readonly<Record<string, string>> | undefined;
+  /** That record as it is stored. */
+  readonly storedGoals?: Stored | undefined;
+  /** The data of a runtime that is being deleted. */
+  readonly stamped?: readonly StampedData[];
   /** Sources of its code that lie in ConfigMaps, as {@link sourceKey} names them. */
   readonly sources?: ReadonlyMap<string, string>;
   readonly bundles?: ObservedBundles;

@@ -1,7 +1,11 @@
 // The ConfigMap that records the values raised by goals (plan/goals/raised.ts).
 
-import { childName, LABELS } from "#api/meta/index.ts";
-import { effectiveClassRuntime, type ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import { LABELS } from "#api/meta/index.ts";
+import {
+  goalsRecordNameOf,
+  hasDataOnVolumes,
+  type ClassRuntime,
+} from "#api/oaas/v1alpha1/index.ts";
 import { configMap, type Rendered } from "#controllers/objects/index.ts";
 
 import type { RaisePlan } from "../plan/goals/raises.ts";
@@ -19,18 +23,12 @@ export interface RecordChild {
 
 /** The name of the record of the runtime's goals. */
 export function goalsRecordName(runtime: ClassRuntime): string {
-  return childName({
-    childKind: "ConfigMap",
-    namespace: namespaceOf(runtime),
-    parentKind: "ClassRuntime",
-    parentName: nameOf(runtime),
-    childKey: "goals",
-  });
+  return goalsRecordNameOf(namespaceOf(runtime), nameOf(runtime));
 }
 
 /**
- * Renders the record of raised settings, once goals have raised any. Under Retain it outlives the
- * runtime and is never pruned, so it is also rendered after its last entry is removed.
+ * Renders the record of raised settings, once goals have raised any. It outlives the runtime as
+ * data on volumes does. It is never pruned, so it is also rendered after its last entry is removed.
  */
 export function renderGoalsRecord(
   { runtime, goalsRecord }: ObservedRuntime,
@@ -43,9 +41,8 @@ export function renderGoalsRecord(
     labels: { ...runtimeLabels(runtime), [LABELS.component]: "goals" },
     data: encodeRecord(raised),
   });
-  const isRetained = effectiveClassRuntime(runtime.spec).deletionPolicy === "Retain";
   return [
-    isRetained
+    hasDataOnVolumes(runtime.spec)
       ? { object, adopt: true, ownership: "Label", prune: "Keep" }
       : { object, adopt: true },
   ];

@@ -500,7 +500,7 @@ spec:
     spread: Hard
   callFormat: 3
   collection: quickstart.Counter
-  deletionPolicy: Delete
+  deletionPolicy: Retain
   resolvedClass:
     functions:
       - name: echo

@@ -1567,7 +1567,7 @@ spec:
   callFormat: 3
   collection: shop.Cart
   defaultObjectIds: Exact
-  deletionPolicy: Delete
+  deletionPolicy: Retain
   pods:
     serviceAccountName: shop
     labels:

@@ -52,11 +52,9 @@ export interface StatefulSetInput extends MetadataInput {
    * With OnDelete, the operator restarts the pods itself, each one after the others have caught up.
    */
   readonly updateStrategy: "OnDelete" | "RollingUpdate";
-  /** The policy for the claims when the set is deleted. Scaling down always keeps them. */
-  readonly whenDeleted: "Retain" | "Delete";
 }
 
-/** Builds a StatefulSet. */
+/** Builds a StatefulSet. Its claims outlive it, and its scaling down. */
 export function statefulSet(input: StatefulSetInput): Rendered<StatefulSet> {
   const { firstOrdinal: start = 0 } = input;
   return {
@@ -65,10 +63,7 @@ export function statefulSet(input: StatefulSetInput): Rendered<StatefulSet> {
     metadata: metadataOf(input),
     spec: present({
       ordinals: start === 0 ? undefined : { start },
-      persistentVolumeClaimRetentionPolicy: {
-        whenDeleted: input.whenDeleted,
-        whenScaled: "Retain",
-      },
+      persistentVolumeClaimRetentionPolicy: { whenDeleted: "Retain", whenScaled: "Retain" },
       podManagementPolicy: input.podManagementPolicy,
       replicas: input.replicas,
       revisionHistoryLimit: 3,

@@ -366,6 +366,7 @@ const honoured = [
       ["addons", "Odgm is the default; another test has []"],
       ["collection.storage.provider", "Volume is the default; another test has Memory"],
       ["constraints.jurisdiction", "allows; another test refuses"],
+      ["deletionPolicy", "only the finalizer reads it; see the scenarios of erasure"],
       ["durableCalls", "needs a pod that reports a durable method: see the tests of methods"],
       ["enforcement.cooldownSeconds", "paces changes; see the tests of goals"],
       ["enforcement.dimensions", "FunctionReplicas is the default"],

@@ -1,5 +1,6 @@
 // The actions that a plan requests in addition to server-side apply.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import type { DataWrite } from "#controllers/objects/index.ts";
 
 import type { AskedTurn, SeenTarget } from "./observed.ts";
 
@@ -21,12 +22,7 @@ export type CollectionCall =
       /** Additional entries of the Secret. */
       readonly extra?: Readonly<Record<string, string>>;
     }
-  | {
-      readonly kind: "set-reclaim-policy";
-      readonly volume: string;
-      readonly policy: "Retain" | "Delete";
-      readonly original: string;
-    }
+  | DataWrite
   | {
       readonly kind: "format";
       readonly target: SeenTarget;

@@ -137,6 +137,7 @@ function emptyStore(
   // the call is made in a later one, when the stored record already shows it.
   if (known === undefined || known.kind === "evacuated") return { record: { kind: "intent" } };
   if (known.kind === "intent") {
+    if (awaitsVolume(observed, target.ordinal)) return {};
     const { collection, identity } = record;
     return { call: { kind: "format", target, collection, identity } };
   }
@@ -154,6 +155,12 @@ function emptyStore(
     `its store is empty but held incarnation ${incarnation}: bring the volume back, or set the ` +
     `annotation ${ACCEPT_DATA_LOSS}=${incarnation} to start it empty`;
   return { trouble: { reason: REASONS.EmptyDisk, message, needsAnnotation: true } };
+}
+
+/** The upkeep retains a volume before any other call of the pass, but only one that it can see. */
+function awaitsVolume({ pods, claims }: Observed, ordinal: number): boolean {
+  if (!pods.some((pod) => pod.ordinal === ordinal && pod.hasClaim === true)) return false;
+  return !claims.some((claim) => claim.ordinal === ordinal && claim.volume && !claim.deleting);
 }
 
 /**

@@ -1,7 +1,10 @@
 // The observations of the OdgmCollection controller, as plain data for plan, render and status.
+import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { PersistentVolume, PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
+
 import type { MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/odgm-collection.ts";
-import type { PodAllowance } from "#controllers/objects/index.ts";
+import type { PodAllowance, Stamp, Stored } from "#controllers/objects/index.ts";
 
 import type { ObservedNode, PodLocation } from "./locations.ts";
 
@@ -24,6 +27,8 @@ export interface ObservedPod {
   /** Hash of the StatefulSet revision from which the pod was created. */
   readonly revision: string;
   readonly deleting: boolean;
+  /** Its store is on a claim. */
+  readonly hasClaim?: true;
   /** The reason why the pod is not running, as reported by the kubelet or the scheduler. */
   readonly trouble?: {
     readonly reason: string;
@@ -106,6 +111,17 @@ export interface ObservedVolume {
   readonly reclaimPolicy: string;
   /** The reclaim policy before the operator changed it. */
   readonly originalReclaimPolicy?: string;
+}
+
+/** The objects that hold the data of a collection, as they are stored. */
+export interface ObservedStores {
+  /** The identity record and the StatefulSet, unless they go with an earlier collection. */
+  readonly record: Stored | undefined;
+  readonly set: StatefulSet | undefined;
+  readonly claims: readonly PersistentVolumeClaim[];
+  readonly volumes: readonly PersistentVolume[];
+  /** The collection's own stamp; undefined while its root is unknown. */
+  readonly stamp: Stamp | undefined;
 }
 
 /** A volume with the data of an earlier collection of the same name. */
@@ -204,6 +220,7 @@ export interface Observed {
   /** The message with which the creation of pods is refused, and the time when that began. */
   readonly refusal?: { readonly message: string; readonly sinceMs: number };
   readonly claims: readonly ObservedClaim[];
+  readonly stores?: ObservedStores;
   readonly retained?: ObservedRetained | undefined;
   /** True if neither the claims nor the identity record would be deleted with the collection. */
   readonly keepsData?: boolean;

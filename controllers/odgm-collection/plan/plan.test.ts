@@ -325,42 +325,6 @@ describe("the identity of stores", () => {
   });
 });
 
-describe("volumes", () => {
-  const claim = (reclaimPolicy: string, originalReclaimPolicy?: string) => ({
-    name: "data-cart-0",
-    uid: "u0",
-    ordinal: 0,
-    size: "1024Mi",
-    deleting: false,
-    volume: {
-      name: "pv-1",
-      reclaimPolicy,
-      ...(originalReclaimPolicy === undefined ? {} : { originalReclaimPolicy }),
-    },
-  });
-
-  it("outlive their claims under Retain", () => {
-    const result = plan(observed({ claims: [claim("Delete")], identity: record() }), now);
-    expect(result.calls).toEqual([
-      { kind: "set-reclaim-policy", volume: "pv-1", policy: "Retain", original: "Delete" },
-    ]);
-    const again = plan(observed({ claims: [claim("Retain", "Delete")], identity: record() }), now);
-    expect(again.calls).toEqual([]);
-  });
-
-  it("get their original policy back under Delete, but only if the operator changed it", () => {
-    const base = observed({ identity: record() });
-    const collection = {
-      ...base.collection,
-      spec: { ...base.collection.spec, deletionPolicy: "Delete" as const },
-    };
-    const changed = plan({ ...base, collection, claims: [claim("Retain", "Delete")] }, now);
-    expect(kinds(changed)).toEqual(["set-reclaim-policy"]);
-    const foreign = plan({ ...base, collection, claims: [claim("Retain")] }, now);
-    expect(foreign.calls).toEqual([]);
-  });
-});
-
 describe("restarts", () => {
   const set = { replicas: 2, updateRevision: "r2" };
   const identity = record();

@@ -40,7 +40,7 @@ import type { Refusal } from "./refusal.ts";
 import { LOOK_AGAIN_MS } from "./restart.ts";
 import { retainedVolumesRefusal } from "./retained-volumes.ts";
 import { siteRefusal } from "./site/refusal.ts";
-import { growthProgress, planGrowth, planVolumes, sizeRefusal } from "./storage.ts";
+import { growthProgress, planGrowth, sizeRefusal } from "./storage.ts";
 
 const RESOLVED = "spec.resolvedClass";
 
@@ -109,7 +109,7 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
   if (effective.suspend) return { ...stay, calls: [], troubles: [] };
   const certificate = planCertificates(observed, now);
   if (nodes === undefined) {
-    const calls = [...certificate.calls, ...planVolumes(observed, record)];
+    const { calls } = certificate;
     const progress = storesProgress(observed);
     const wake = lacksPods(observed) ? { wakeAtMs: now.getTime() + LOOK_AGAIN_MS } : {};
     return { ...stay, nodes: nodesToAsk(observed), calls, troubles: [], progress, ...wake };
@@ -127,7 +127,6 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
   const restarts: Partial<DisruptionPlan> = nodes.nodes === 0 ? {} : stops;
   const calls: readonly CollectionCall[] = [
     ...certificate.calls,
-    ...planVolumes(observed, record),
     ...members.calls,
     ...generation.calls,
     ...nodes.calls,

@@ -376,14 +376,15 @@ describe("nodes of Raft", () => {
     expect(kinds(planOf(down))).toContain("delete-claim");
   });
 
-  it("restore the reclaim policy of their volume before the claim is deleted", () => {
+  it("keep their claim until its volume has the original reclaim policy", () => {
     const volume = { name: "pv-4", reclaimPolicy: "Retain", originalReclaimPolicy: "Delete" };
     const claim = { name: "data-4", uid: "u4", ordinal: 4, size: "1Gi", deleting: false, volume };
     const marked: MemberRecord = { kind: "evacuated" };
     const record = ["i0", "i1", "i2", { ...marked }, marked];
     const down: Story = { committed: first(), record, claims: [claim], set: { replicas: 3 } };
-    expect(kinds(planOf(down))).toContain("set-reclaim-policy");
     expect(kinds(planOf(down))).not.toContain("delete-claim");
+    const released = { ...claim, volume: { name: "pv-4", reclaimPolicy: "Delete" } };
+    expect(kinds(planOf({ ...down, claims: [released] }))).toContain("delete-claim");
   });
 
   it("all start when raised from 0 to fewer than before, so that the extra ones can leave", () => {

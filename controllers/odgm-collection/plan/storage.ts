@@ -1,6 +1,6 @@
-// Plans the size of the members' claims and the reclaim policy of their volumes. The claim template
-// of a StatefulSet is immutable, so it keeps its first size, and each claim is expanded separately,
-// including new ones (`docs/design/collections.md`).
+// Plans the size of the members' claims. The claim template of a StatefulSet is immutable, so it
+// keeps its first size, and each claim is expanded separately, including new ones
+// (`docs/design/collections.md`).
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { canonicalQuantity, parseQuantity } from "#controllers/objects/index.ts";
@@ -62,31 +62,6 @@ export function growthProgress(
   const why = first.resizing === undefined ? "" : `: ${first.resizing}`;
   const message = `claim ${first.name}${others} has ${first.capacity ?? ""} of ${wanted}${why}`;
   return { reason: REASONS.Progressing, message };
-}
-
-/**
- * Sets the reclaim policy of volumes. Under Retain, a volume must outlive its claim. Under Delete,
- * or once its member is evacuated, the volume gets its original policy back.
- */
-export function planVolumes(
-  observed: Observed,
-  record: IdentityRecord | undefined,
-): readonly CollectionCall[] {
-  const { claims, collection } = observed;
-  const { deletionPolicy } = effectiveOdgmCollection(collection.spec);
-  return claims.flatMap((claim): CollectionCall[] => {
-    const { volume } = claim;
-    if (volume === undefined) return [];
-    const isLeft = record !== undefined && isEvacuated(observed, record, claim);
-    if (deletionPolicy === "Retain" && !isLeft) {
-      if (volume.reclaimPolicy === "Retain") return [];
-      const original = volume.originalReclaimPolicy ?? volume.reclaimPolicy;
-      return [{ kind: "set-reclaim-policy", volume: volume.name, policy: "Retain", original }];
-    }
-    const original = volume.originalReclaimPolicy;
-    if (original !== "Delete" || volume.reclaimPolicy === "Delete") return [];
-    return [{ kind: "set-reclaim-policy", volume: volume.name, policy: "Delete", original: "" }];
-  });
 }
 
 /** Returns the claims that are neither being deleted nor evacuated. */

@@ -5,7 +5,7 @@ import type { GridClassSummary } from "#api/oaas/v1alpha1/index.ts";
 import type { FieldRefusal } from "#controllers/objects/index.ts";
 import { nonEmpty, present, retainedDataStatus } from "#controllers/objects/index.ts";
 
-import { retainedClasses, type ObservedShared } from "../plan/grid/observed.ts";
+import type { ObservedShared } from "../plan/grid/observed.ts";
 import type { SharedPlan } from "../plan/grid/choose-plan.ts";
 import { retainedVolumesReport } from "../plan/retained-volumes.ts";
 import { computeStatus, type CollectionFields } from "../status.ts";
@@ -66,11 +66,8 @@ function statusByRole(
       troubledPartitions: _all,
       ...rest
     } = computed.fields;
-    const retained = retainedClasses(observed.collection, observed.classes);
     const known = plan.committed === undefined ? status?.classes : nonEmpty(classesOf(plan));
-    const classes = known?.map((one): GridClassSummary =>
-      retained.has(one.collection) ? { ...one, deletionPolicy: "Retain" } : one,
-    );
+    const classes = known?.map((one): GridClassSummary => ({ ...one, deletionPolicy: "Retain" }));
     return {
       fields: present({ ...rest, classes }),
       conditions: computed.conditions.filter(({ type }) => !OF_CLASSES.includes(type)),
@@ -96,11 +93,10 @@ function statusByRole(
   return { ...computed, fields };
 }
 
-function classesOf({ committed }: SharedPlan): readonly GridClassSummary[] {
-  return (committed?.grid?.classes ?? []).map(({ position, spec, deletedWithOwner }) => ({
+function classesOf({ committed }: SharedPlan): readonly Omit<GridClassSummary, "deletionPolicy">[] {
+  return (committed?.grid?.classes ?? []).map(({ position, spec }) => ({
     collection: spec?.collection ?? "",
     position,
     state: spec?.resting === true ? "Resting" : "Serving",
-    deletionPolicy: deletedWithOwner ? "Delete" : "Retain",
   }));
 }

@@ -19,6 +19,8 @@ object:
       oaas.io/package: shop
 adopt: true
 prerequisite: true
+ownership: Label
+prune: Keep
 ---
 object:
   apiVersion: v1
@@ -213,7 +215,7 @@ object:
       oaas.io/package: shop
   spec:
     persistentVolumeClaimRetentionPolicy:
-      whenDeleted: Delete
+      whenDeleted: Retain
       whenScaled: Retain
     podManagementPolicy: Parallel
     replicas: 3

@@ -199,7 +199,7 @@ object:
       oaas.io/collection: shop.Page
   spec:
     persistentVolumeClaimRetentionPolicy:
-      whenDeleted: Delete
+      whenDeleted: Retain
       whenScaled: Retain
     podManagementPolicy: Parallel
     replicas: 1

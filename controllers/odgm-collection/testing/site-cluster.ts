@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { OdgmCollection, OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
-import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
+import { CLASS_RUNTIME, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 import { KINDS, sleep, type KubeObject } from "#controllers/runtime/index.ts";
 import { Manager } from "#controllers/runtime/lifecycle/operator-process.ts";
@@ -48,7 +48,7 @@ export class SiteCluster {
     this.number = number;
     this.#members = members;
     this.#clock = clock;
-    this.server = new FakeApiServer({ clock, kinds: [ODGM_COLLECTION] });
+    this.server = new FakeApiServer({ clock, kinds: [CLASS_RUNTIME, ODGM_COLLECTION] });
   }
 
   /** Runs an operator until `signal` aborts. */
@@ -208,7 +208,6 @@ export class SiteCluster {
       propose: noted("propose"),
       adoptGeneration: noted("adopt"),
       growClaim: noted("grow"),
-      setReclaimPolicy: noted("reclaim"),
     };
   }
 

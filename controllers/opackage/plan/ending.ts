@@ -1,13 +1,16 @@
 // The deletion of a package. The garbage collector removes what is in this cluster. The finalizer
-// waits for the packages that depend on it, and deletes what is in other clusters.
+// waits for the packages that depend on it, erases the data under Delete, and deletes what is in
+// other clusters.
 
 import { ANNOTATIONS, LABELS, REASONS } from "#api/meta/index.ts";
 import { GIVE_UP_ANNOTATION } from "#api/oaas/v1alpha1/index.ts";
 
+import { callsOf, type PackageCall } from "./calls.ts";
+import { mayErase, planDeletion } from "./erasure.ts";
 import { dependentsOf, usesRemotes, type ObservedPackage } from "./observed.ts";
-import { planRemote, type RemoteCall } from "./remote.ts";
+import { planRemote } from "./remote.ts";
 import { remoteRuntimesOf } from "./remote-record.ts";
-import { awaitsRetain, whyRetainWaits } from "./retention.ts";
+import { awaitsPolicy, whyPolicyWaits } from "./retention.ts";
 
 const GIVE_UP = `annotate an Environment that is lost with ${GIVE_UP_ANNOTATION}`;
 const ABANDON = `leave the objects behind with ${ANNOTATIONS.abandonOaas}=true`;
@@ -21,12 +24,14 @@ export type Ending =
       readonly message: string;
       /** The message of the condition Ready. */
       readonly told: string;
-      readonly calls: readonly RemoteCall[];
+      readonly calls: readonly PackageCall[];
+      /** True while data in this cluster is being erased, which no cache shows. */
+      readonly isErasing?: boolean;
     };
 
-/** True if others depend on the package, or if it may have objects in other clusters. */
+/** True if others depend on the package, or it may have data to erase or objects elsewhere. */
 export function needsFinalizer(observed: ObservedPackage): boolean {
-  return dependentsOf(observed).length > 0 || usesRemotes(observed);
+  return dependentsOf(observed).length > 0 || mayErase(observed) || usesRemotes(observed);
 }
 
 /** The next step for a package that is being deleted. */
@@ -37,16 +42,29 @@ export function planEnding(observed: ObservedPackage): Ending {
     const told = `served until these packages no longer depend on it: ${users.join(", ")}`;
     return { kind: "waiting", reason: REASONS.InUse, message, told, calls: [] };
   }
-  if (observed.isLocalOnly !== true && isOrphaning(observed)) return { kind: "done" };
+  if (usesRemotes(observed) && observed.isLocalOnly !== true && isOrphaning(observed)) {
+    return { kind: "done" };
+  }
+  const { writes, progress } = planDeletion(observed);
   const calls = planRemote(observed, []);
   const held = remoteRuntimesOf(observed, []).map(({ environment }) => environment);
   const left = [...new Set([...held, ...calls.map(({ cluster }) => cluster)])];
-  if (left.length === 0) return { kind: "done" };
+  const work = { calls: callsOf(observed, writes, calls), isErasing: progress !== undefined };
+  if (left.length === 0) {
+    if (progress === undefined) return { kind: "done" };
+    return {
+      kind: "waiting",
+      reason: REASONS.Deleting,
+      message: progress,
+      told: progress,
+      ...work,
+    };
+  }
   const away = left.flatMap((name) => {
     const { problem, runtimes = [] } = observed.remotes?.get(name) ?? {};
     if (problem !== undefined) return [`${name} (${problem.message})`];
-    const waiting = runtimes.find((one) => awaitsRetain(observed, name, one));
-    return waiting === undefined ? [] : [`${name} (${whyRetainWaits(observed, name, waiting)})`];
+    const waiting = runtimes.find((one) => awaitsPolicy(observed, name, one));
+    return waiting === undefined ? [] : [`${name} (${whyPolicyWaits(observed, name, waiting)})`];
   });
   // Giving up a cluster revokes it for every class, so suggest that only for an unreachable one.
   const isAnySilent = left.some((name) => observed.remotes?.get(name)?.problem !== undefined);
@@ -56,7 +74,7 @@ export function planEnding(observed: ObservedPackage): Ending {
       ? `deleting its objects in ${left.join(", ")}`
       : `waiting to delete its objects in ${away.join(", ")}; ${waysOut}`;
   const reason = away.length === 0 ? REASONS.Deleting : REASONS.Unreachable;
-  return { kind: "waiting", reason, message, told: message, calls };
+  return { kind: "waiting", reason, message, told: message, ...work };
 }
 
 /**

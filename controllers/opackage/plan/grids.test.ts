@@ -110,8 +110,7 @@ describe("a grid", () => {
   it.each<[readonly Entry[], object]>([
     [[{ body: { state: "Disabled" } }, {}], { nodes: 1 }],
     [[{ body: { state: "Disabled" } }], { nodes: 0 }],
-    [[{ deletionPolicy: "Delete" }, {}], { deletionPolicy: "Retain" }],
-    [[{ deletionPolicy: "Delete" }], { deletionPolicy: "Delete" }],
+    [[{ deletionPolicy: "Delete" }], { deletionPolicy: "Retain" }],
   ])("of %j has %j", (entries, want) => {
     expect(rendered(packageOf(...entries)).grids[0]?.spec).toMatchObject(want);
   });

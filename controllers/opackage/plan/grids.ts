@@ -4,12 +4,10 @@
 import { childName, parseQuantity, type Quantity } from "#api/meta/index.ts";
 import {
   effectiveClass,
-  effectiveDeploymentDeletionPolicy,
   effectiveEnvironment,
   effectiveOdgmCollection,
   parseClassRef,
   podTemplateOf,
-  type DeletionPolicy,
   type EnvironmentTier,
   type OdgmCollection,
   type OdgmCollectionSpec,
@@ -216,7 +214,7 @@ export function planGrids(
     const spec: OdgmCollectionSpec = present({
       collection: gridWireName(packageName(observed), grid),
       gridOf: packageName(observed),
-      deletionPolicy: deletionPolicyOf(deployments),
+      deletionPolicy: "Retain" as const,
       nodes: nodesOf(deployments, podTemplateOf(place), existing),
       placement: present({
         nodeSelector: nonEmptyMap(place.nodeSelector),
@@ -243,11 +241,6 @@ function sharedTelemetry(plans: readonly DeploymentPlan[]): OdgmCollectionSpec["
   if (chosen === undefined) return undefined;
   const { serviceName: _, ...shared } = chosen;
   return shared;
-}
-
-function deletionPolicyOf(plans: readonly DeploymentPlan[]): DeletionPolicy {
-  const policies = plans.map(({ deployment }) => effectiveDeploymentDeletionPolicy(deployment));
-  return policies.includes("Retain") ? "Retain" : "Delete";
 }
 
 /** Returns as many pods as the largest class would have by itself. The count never falls. */

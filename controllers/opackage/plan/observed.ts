@@ -13,6 +13,7 @@ import {
   type OPackage,
   type OPackageSpec,
 } from "#api/oaas/v1alpha1/index.ts";
+import type { StampedData } from "#controllers/objects/index.ts";
 
 /** All state that one reconcile pass has read. */
 export interface ObservedPackage {
@@ -39,6 +40,8 @@ export interface ObservedPackage {
   readonly sources?: ReadonlyMap<string, SourceVersion>;
   /** The state of the package's anchor ConfigMap. Read only on deletion, if there are `remotes`. */
   readonly anchor?: "Owned" | "Released" | "Missing";
+  /** Its data in this cluster. Read only on deletion, or if a deployment under Delete has left. */
+  readonly stamped?: readonly StampedData[];
 }
 
 /** The package's namespace in another cluster. With a problem, the lists are empty. */

@@ -3,11 +3,9 @@
 
 import { LABELS, labelValue, type RemoteWrite } from "#api/meta/index.ts";
 import {
-  effectiveDeploymentDeletionPolicy,
   GIVE_UP_ANNOTATION,
   isGivenUp,
   type ClassRuntime,
-  type DeletionPolicy,
   type OPackageDeployment,
   type RemoteRuntimeRef,
 } from "#api/oaas/v1alpha1/index.ts";
@@ -44,7 +42,6 @@ export function remoteRuntimesOf(
     present({
       deployment: key.deployment,
       environment: key.environment,
-      deletionPolicy: lastPolicyOf(observed, key) === "Delete" ? ("Delete" as const) : undefined,
       uid: soleHolderOf(observed, key),
     }),
   );
@@ -106,13 +103,6 @@ function runtimeOf({ remotes }: ObservedPackage, key: RuntimeKey): ClassRuntime 
 export function isAbandoned({ environments }: ObservedPackage, environment: string): boolean {
   const declared = environments.get(environment);
   return declared !== undefined && isGivenUp(declared);
-}
-
-/** The policy that the package last gave a runtime, which its site may not have received. */
-export function lastPolicyOf(observed: ObservedPackage, key: RuntimeKey): DeletionPolicy {
-  const deployment = deploymentOf(observed, key);
-  if (deployment !== undefined) return effectiveDeploymentDeletionPolicy(deployment);
-  return recordOf(observed, key)?.deletionPolicy ?? "Retain";
 }
 
 function deploymentOf(observed: ObservedPackage, key: RuntimeKey): OPackageDeployment | undefined {

@@ -3,7 +3,12 @@
 // write, and a runtime is deleted only if its deployment is gone or its group has removed it.
 
 import { ANNOTATIONS, LABELS, labelValue, MANAGED_BY, type RemoteWrite } from "#api/meta/index.ts";
-import type { ClassRuntime, ClassRuntimeSpec, FunctionSpec } from "#api/oaas/v1alpha1/index.ts";
+import type {
+  ClassRuntime,
+  ClassRuntimeSpec,
+  DeletionPolicy,
+  FunctionSpec,
+} from "#api/oaas/v1alpha1/index.ts";
 import { metadataOf, present } from "#controllers/objects/index.ts";
 
 import { renderRuntime, type RenderedRuntime } from "../render/runtime.ts";
@@ -13,11 +18,13 @@ import { copyName, packageKeyOf } from "./names.ts";
 import type { ObservedPackage, ObservedRemote, SourceCopy } from "./observed.ts";
 import { packageName } from "./observed.ts";
 import { isAbandoned } from "./remote-record.ts";
-import { awaitsRetain } from "./retention.ts";
+import { awaitsPolicy, finalPolicyOf } from "./retention.ts";
 
 interface Write extends RemoteWrite {
   /** The ConfigMap whose content is read when the write is made; set only for a copy. */
   readonly source?: { readonly name: string; readonly resourceVersion: string };
+  /** The write leads to the erasure of data, so the package must not have changed meanwhile. */
+  readonly erases?: boolean;
 }
 
 /** A write to another cluster. */
@@ -41,17 +48,40 @@ export function planRemote(
   observed: ObservedPackage,
   deployments: readonly DeploymentPlan[],
 ): readonly RemoteCall[] {
+  return forEachCluster(observed, (to) => {
+    const { environment, remote } = to;
+    const leaving = remote.runtimes.filter((one) => isDoomed(one, environment, deployments));
+    const held = leaving.filter((one) => awaitsPolicy(observed, environment, one));
+    const doomed = leaving.filter((one) => !held.includes(one));
+    const wanted = wantedRuntimes(to, deployments);
+    const isWanted = ({ metadata }: ClassRuntime): boolean =>
+      wanted.some((one) => one.metadata.name === metadata.name);
+    const unrendered = remote.runtimes.filter((one) => !leaving.includes(one) && !isWanted(one));
+    return [
+      ...held.flatMap((one) => policyWrite(to, one, finalPolicyOf(observed, one))),
+      ...unrendered.flatMap((one) => policyWrite(to, one, "Retain")),
+      ...writesTo(to, wanted, doomed),
+    ];
+  });
+}
+
+/** The writes of a halted package: they take back the Delete that an older hub has copied. */
+export function planRemoteUpkeep(observed: ObservedPackage): readonly RemoteCall[] {
+  return forEachCluster(observed, (to) =>
+    to.remote.runtimes
+      .filter((one) => finalPolicyOf(observed, one) === "Retain")
+      .flatMap((one) => policyWrite(to, one, "Retain")),
+  );
+}
+
+function forEachCluster(
+  observed: ObservedPackage,
+  writesOf: (to: Destination) => readonly Write[],
+): readonly RemoteCall[] {
   const owner = { namespace: packageKeyOf(observed).namespace, name: packageName(observed) };
   return [...(observed.remotes ?? [])].flatMap(([environment, remote]) => {
     if (remote.problem !== undefined || isAbandoned(observed, environment)) return [];
-    const to = { observed, environment, remote };
-    const leaving = remote.runtimes.filter((one) => isDoomed(one, environment, deployments));
-    const held = leaving.filter((one) => awaitsRetain(observed, environment, one));
-    const doomed = leaving.filter((one) => !held.includes(one));
-    return [
-      ...held.flatMap((one) => retainWrite(to, one) ?? []),
-      ...writesTo(to, wantedRuntimes(to, deployments), doomed),
-    ].map((one) => ({ ...one, owner }));
+    return writesOf({ observed, environment, remote }).map((one) => ({ ...one, owner }));
   });
 }
 
@@ -110,10 +140,10 @@ function writesTo(
       object: { apiVersion: "v1", kind: "ConfigMap", metadata },
     };
   };
-  const deleteRuntime = ({ apiVersion, kind, metadata }: ClassRuntime): Write => {
+  const deleteRuntime = ({ apiVersion, kind, metadata, spec }: ClassRuntime): Write => {
     const { name = "", uid } = metadata;
     const object = { apiVersion, kind, metadata: { name, namespace: key.namespace } };
-    return { op: "Delete", cluster, uid, object };
+    return { op: "Delete", cluster, uid, object, erases: spec.deletionPolicy === "Delete" };
   };
   return [
     ...sources.flatMap((name) => copyWrite(to, name) ?? []),
@@ -167,13 +197,18 @@ function runtimeWrite(to: Destination, local: RenderedRuntime): Write | undefine
 }
 
 /** Changes only the policy, because the package may no longer describe this runtime. */
-function retainWrite({ environment }: Destination, runtime: ClassRuntime): Write | undefined {
-  if (runtime.spec.deletionPolicy !== "Delete") return undefined;
+function policyWrite(
+  { environment }: Destination,
+  runtime: ClassRuntime,
+  deletionPolicy: DeletionPolicy,
+): readonly Write[] {
   const { apiVersion, kind, spec } = runtime;
+  const isDone = (spec.deletionPolicy ?? "Retain") === deletionPolicy;
+  if (isDone || runtime.metadata.deletionTimestamp !== undefined) return [];
   const { name = "", namespace, labels = {}, annotations = {}, uid } = runtime.metadata;
   const metadata = metadataOf({ name, namespace, labels, annotations });
-  const object = { apiVersion, kind, metadata, spec: { ...spec, deletionPolicy: "Retain" } };
-  return { op: "Apply", cluster: environment, uid, object };
+  const object = { apiVersion, kind, metadata, spec: { ...spec, deletionPolicy } };
+  return [{ op: "Apply", cluster: environment, uid, object, erases: deletionPolicy === "Delete" }];
 }
 
 /** The spec with the names that its ConfigMaps have in the other cluster. */

@@ -1,37 +1,49 @@
-// A site may have missed the change of deletionPolicy to Retain, and would delete its volumes with
-// its ClassRuntime. The hub therefore deletes a runtime only once the site has applied Retain.
+// A ClassRuntime in another cluster is a root there, so its own policy decides when the hub deletes
+// it. The hub therefore deletes it only once the site has confirmed the right policy. The operator
+// of an older release must also have copied that policy to the collection and its volumes.
 
-import { conditions, LABELS } from "#api/meta/index.ts";
-import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { conditions } from "#api/meta/index.ts";
+import type { ClassRuntime, DeletionPolicy, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNameOf } from "#api/oaas/v1alpha1/index.ts";
 
+import { condemns, erasableOf } from "./erasure.ts";
 import type { ObservedPackage } from "./observed.ts";
-import { lastPolicyOf } from "./remote-record.ts";
 
-/** True if deleting this runtime of another cluster now could delete data that must stay. */
-export function awaitsRetain(
+/** The policy under which the hub may delete this runtime. */
+export function finalPolicyOf(observed: ObservedPackage, runtime: ClassRuntime): DeletionPolicy {
+  return condemns(observed, erasableOf(runtime)) ? "Delete" : "Retain";
+}
+
+/** True if deleting this runtime now could erase data that must stay, or keep data that must go. */
+export function awaitsPolicy(
   observed: ObservedPackage,
   environment: string,
   runtime: ClassRuntime,
 ): boolean {
-  const { metadata, spec } = runtime;
-  const deployment = metadata.labels?.[LABELS.instance] ?? "";
+  const { metadata, spec, status } = runtime;
   if (metadata.deletionTimestamp !== undefined) return false;
-  if (lastPolicyOf(observed, { deployment, environment }) === "Delete") return false;
-  if (spec.deletionPolicy === "Delete") return true;
   const collection = collectionOf(observed, environment, runtime);
+  const policy = finalPolicyOf(observed, runtime);
+  if ((spec.deletionPolicy ?? "Retain") !== policy) return true;
+  if (policy === "Delete") {
+    // A site adds its finalizer before it reports the generation.
+    if (status?.observedGeneration !== metadata.generation) return true;
+    const isCopied = collection?.spec.deletionPolicy === "Delete";
+    return isCopied && collection.status?.observedGeneration !== collection.metadata.generation;
+  }
   if (collection === undefined) return false;
   if (collection.spec.deletionPolicy === "Delete") return true;
   return !hadOnePolicy(runtime, collection) && !hasAppliedPolicy(collection);
 }
 
-/** Why the site has not applied Retain, with the fix if its OdgmCollection names one. */
-export function whyRetainWaits(
+/** Why the site has not confirmed the policy, with the fix if its OdgmCollection names one. */
+export function whyPolicyWaits(
   observed: ObservedPackage,
   environment: string,
   runtime: ClassRuntime,
 ): string {
-  const text = "its operator has not confirmed deletionPolicy Retain yet";
+  const policy = finalPolicyOf(observed, runtime);
+  const text = `its operator has not confirmed deletionPolicy ${policy} yet`;
   const stalled = collectionOf(observed, environment, runtime)?.status?.conditions?.find(
     ({ type, status }) => type === conditions.STALLED && status === "True",
   );

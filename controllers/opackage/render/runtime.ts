@@ -9,7 +9,7 @@ import type {
   OPackage,
   Requirements,
 } from "#api/oaas/v1alpha1/index.ts";
-import { CLASS_RUNTIME, effectiveDeploymentDeletionPolicy } from "#api/oaas/v1alpha1/index.ts";
+import { CLASS_RUNTIME } from "#api/oaas/v1alpha1/index.ts";
 import { metadataOf, nonEmpty, present, type Rendered } from "#controllers/objects/index.ts";
 
 import { dataResourcesOf } from "../plan/data-resources.ts";
@@ -68,7 +68,7 @@ function specOf(owner: OPackage, plan: DeploymentPlan, target: RuntimeTarget): C
     class: plan.class,
     collection: collectionOf(owner, plan, target),
     constraints: constraintsOf(deployment.constraints),
-    deletionPolicy: effectiveDeploymentDeletionPolicy(deployment),
+    deletionPolicy: "Retain" as const,
     disabledFunctions: nonEmpty(target.member?.disabledFunctions),
     durableCalls: owner.spec.durableCalls,
     enforcement: enforcementOf(deployment.enforcement),

@@ -146,7 +146,7 @@ spec:
       storage: 500Gi
     jurisdiction:
       - eu
-  deletionPolicy: Delete
+  deletionPolicy: Retain
   disabledFunctions:
     - describe-cart
   durableCalls: Hold

@@ -66,7 +66,7 @@ spec:
     partitions: 1
     replicas: 1
     shardType: Basic
-  deletionPolicy: Delete
+  deletionPolicy: Retain
   environment: default
   resolvedClass: {}
 ---

@@ -18,7 +18,7 @@ spec:
     partitions: 4
     replicas: 1
     shardType: Basic
-  deletionPolicy: Delete
+  deletionPolicy: Retain
   environment: default
   functions:
     - name: echo

@@ -21,6 +21,7 @@ export type Layer =
   | "3 node"
   | "3c runtime"
   | "3c compat"
+  | "3c erasure"
   | "3d platform"
   | "3d rawstor"
   | "3d sdk"
@@ -45,12 +46,13 @@ const ALLOWED: Readonly<Record<Layer, readonly Layer[]>> = {
   "3 node": [],
   "3c runtime": BELOW_CONTROL,
   "3c compat": [...BELOW_CONTROL, "3c runtime"],
+  "3c erasure": [...BELOW_CONTROL, "3c runtime"],
   "3d platform": BELOW_DATA,
   "3d rawstor": [...BELOW_DATA, "3d platform"],
   "3d sdk": [...BELOW_DATA, "3d platform"],
-  "4c kind": [...BELOW_CONTROL, "3c runtime"],
+  "4c kind": [...BELOW_CONTROL, "3c runtime", "3c erasure"],
   "4d image": [...BELOW_DATA, "3d platform", "3d rawstor", "3d sdk"],
-  "5 operator": [...BELOW_CONTROL, "2c pure kind", "3 node", "3c runtime", "4c kind"],
+  "5 operator": [...BELOW_CONTROL, "2c pure kind", "3 node", "3c runtime", "3c erasure", "4c kind"],
   // `oaas dev` serves the same code as the images, and binds methods as a cluster does. Login
   // plugins are run by the operators' client.
   "5 command": [...BELOW_DATA, "2c pure kind", "3c runtime", "3d platform", "3d sdk", "4d image"],
@@ -153,6 +155,7 @@ function placeOfController(folder: string, below: string): Place {
   if (folder === "objects") return { layer: "2c objects", unit };
   if (folder === "runtime") return { layer: "3c runtime", unit };
   if (folder === "compat") return { layer: "3c compat", unit };
+  if (folder === "erasure") return { layer: "3c erasure", unit };
   return { layer: PURE_KIND_FILE.test(below) ? "2c pure kind" : "4c kind", unit };
 }
 

@@ -7,9 +7,6 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { KINDS, type KubeObject, type Live } from "#controllers/runtime/index.ts";
 import type { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 
-/** The annotation that records the fate of a claim when its StatefulSet is deleted. */
-const WHEN_DELETED = "kubelet.test/when-deleted";
-
 /**
  * Runs one round of the simulated controllers, writing only objects that differ from their desired
  * state. `lost` receives the address of a pod whose volume has gone.
@@ -24,13 +21,12 @@ export function runPods(server: FakeApiServer, lost: (address: string) => void):
     if (owner !== undefined && Number(ordinal) < (owner.spec?.replicas ?? 1)) continue;
     server.userDelete(KINDS.Pod, keyOf(metadata));
   }
-  for (const { metadata } of server.readAll(KINDS.PersistentVolumeClaim)) {
-    const [, set = "", ordinal = ""] = /^data-(.*)-(\d+)$/.exec(metadata.name) ?? [];
-    if (metadata.annotations?.[WHEN_DELETED] !== "Delete") continue;
-    if (sets.some((one) => one.metadata.name === set)) continue;
-    server.userDelete(KINDS.PersistentVolumeClaim, keyOf(metadata));
-    server.userDelete(KINDS.PersistentVolume, { namespace: "", name: `pv-${metadata.name}` });
-    lost(addressOf(`${keyOf(metadata).namespace}/${set}-${ordinal}`));
+  for (const { metadata, spec } of server.readAll(KINDS.PersistentVolume)) {
+    const { namespace = "", name = "" } = spec?.claimRef ?? {};
+    const isClaimed = server.read(KINDS.PersistentVolumeClaim, { namespace, name }) !== undefined;
+    if (isClaimed || spec?.persistentVolumeReclaimPolicy !== "Delete") continue;
+    server.userDelete(KINDS.PersistentVolume, keyOf(metadata));
+    lost(addressOf(`${namespace}/${name.slice("data-".length)}`));
   }
   for (const set of sets) runSet(server, set);
   for (const { metadata, spec, status } of server.readAll(KINDS.Deployment)) {
@@ -92,8 +88,7 @@ function runSet(server: FakeApiServer, set: Live<StatefulSet>): void {
     server.userPatch(KINDS.Pod, { namespace, name }, { status: running }, "status", "kubelet");
     for (const claim of spec?.volumeClaimTemplates ?? []) {
       const key = { namespace, name: `${claim.metadata?.name ?? ""}-${name}` };
-      const policy = spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted ?? "Retain";
-      bindClaim(server, key, { claim, policy });
+      bindClaim(server, key, claim);
     }
   }
 }
@@ -101,13 +96,9 @@ function runSet(server: FakeApiServer, set: Live<StatefulSet>): void {
 function bindClaim(
   server: FakeApiServer,
   key: { readonly namespace: string; readonly name: string },
-  template: {
-    readonly claim: NonNullable<NonNullable<StatefulSet["spec"]>["volumeClaimTemplates"]>[0];
-    readonly policy: string;
-  },
+  claim: NonNullable<NonNullable<StatefulSet["spec"]>["volumeClaimTemplates"]>[0],
 ): void {
   if (server.read(KINDS.PersistentVolumeClaim, key) !== undefined) return;
-  const { claim, policy } = template;
   const volume = `pv-${key.name}`;
   server.userApply(KINDS.PersistentVolume, {
     apiVersion: "v1",
@@ -118,7 +109,7 @@ function bindClaim(
   server.userApply(KINDS.PersistentVolumeClaim, {
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
-    metadata: { ...claim.metadata, ...key, annotations: { [WHEN_DELETED]: policy } },
+    metadata: { ...claim.metadata, ...key },
     spec: { ...claim.spec, volumeName: volume },
   } as KubeObject);
 }

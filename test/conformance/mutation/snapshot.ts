@@ -66,6 +66,8 @@ export function snapshotOf(
   }
   const own = OWN_KINDS.find((one) => one.kind === of.kind);
   const live = own === undefined ? undefined : server.storage.get(own, of.key)?.object;
+  // A policy for the deletion shows only in the finalizer.
+  children["finalizers"] = text(live?.metadata.finalizers ?? []);
   return { children, status: text((live as { readonly status?: unknown } | undefined)?.status) };
 }
 

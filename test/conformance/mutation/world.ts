@@ -10,10 +10,12 @@ import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts"
 import { digestAtOnce } from "#controllers/class-runtime/testing/bundles.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
 import type { IssuerPort } from "#controllers/issuer/port.ts";
+import { KubeErasurePort } from "#controllers/erasure/port.ts";
 import { issuerController } from "#controllers/issuer/reconcile.ts";
 import { KubeRunPort } from "#controllers/odgm-backup/port.ts";
 import { odgmBackupController, odgmRestoreController } from "#controllers/odgm-backup/reconcile.ts";
-import { COLLECTION, RUNTIME } from "#controllers/odgm-collection/observe.ts";
+import { COLLECTION } from "#controllers/odgm-collection/observe.ts";
+import { RUNTIME } from "#controllers/odgm-collection/observe-stamps.ts";
 import type {
   CertificateRequest,
   CollectionKey,
@@ -205,12 +207,6 @@ class Members implements CollectionPort {
     return Promise.resolve();
   }
 
-  setReclaimPolicy(volume: string, policy: "Retain" | "Delete"): Promise<void> {
-    const spec = { persistentVolumeReclaimPolicy: policy };
-    this.#server.userPatch(KINDS.PersistentVolume, { namespace: "", name: volume }, { spec });
-    return Promise.resolve();
-  }
-
   #status({ address, ordinal }: MemberTarget): MemberStatus {
     const store = this.stores.get(address);
     if (store === undefined) {
@@ -349,15 +345,18 @@ export class MutationWorld {
       clock: this.#clock,
       timers: this.#clock,
       rng: seededRng(1),
-    })
+    });
+    const erasure = new KubeErasurePort(manager.client);
+    manager
       .add(environmentController({ operatorVersion: "test" }))
       .add(issuerController(PROVIDERS))
-      .add(opackageController({ clusterUid: "cluster", client: NO_SOURCES }))
+      .add(opackageController({ clusterUid: "cluster", client: NO_SOURCES, erasure }))
       .add(
         refuseFields(
           odgmCollectionController(
             { image: "example.com/odgm:1", systemNamespace: "oaas-system", collector: COLLECTOR },
             this.#members,
+            erasure,
           ),
           ["spec.group"],
           NO_GROUPS,
@@ -376,7 +375,14 @@ export class MutationWorld {
       );
     const code = { systemNamespace: "oaas-system", runnerImage: "runner:1", collector: COLLECTOR };
     const bundles = new KubeBundlePort(manager.client, digestAtOnce);
-    const runtimes = classRuntimeController(code, undefined, undefined, bundles);
+    const runtimes = classRuntimeController(
+      code,
+      undefined,
+      undefined,
+      bundles,
+      undefined,
+      erasure,
+    );
     manager.add(refuseFields(runtimes, ["spec.collection.group"], NO_GROUPS));
     const backups = { image: "example.com/odgm:1", clusterUid: "cluster" };
     const runs = new KubeRunPort(manager.client, "test");

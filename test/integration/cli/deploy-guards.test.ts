@@ -86,10 +86,12 @@ function shop(names: readonly string[], deployments?: readonly OPackageDeploymen
   );
 }
 
-function runtime(name: string, cls: string, deletionPolicy = "Retain"): object {
+const ERASING_NOTE = { name: "note", class: "Note", deletionPolicy: "Delete" } as const;
+
+function runtime(name: string, cls: string): object {
   return {
     metadata: { labels: { [LABELS.instance]: name } },
-    spec: { class: `shop.${cls}`, deletionPolicy },
+    spec: { class: `shop.${cls}`, deletionPolicy: "Retain" },
   };
 }
 
@@ -131,7 +133,7 @@ describe("a deploy that erases objects", () => {
     });
   });
   beforeEach(() => {
-    runtimes = [runtime("note", "Note", "Delete")];
+    live = shop(["Note"], [ERASING_NOTE]);
   });
   afterAll(() => rm(folder, { recursive: true }));
 
@@ -193,7 +195,7 @@ it.each([
   ],
   ["default", []],
 ])("a deploy to environment %s says whether it erases objects", async (environment, want) => {
-  runtimes = [runtime("note", "Note", "Delete")];
+  live = shop(["Note"], [ERASING_NOTE]);
   await run(shop(["Note"], [{ name: "note", class: "Note", environments: [environment] }]));
   expect(printed).toEqual(want);
 });
@@ -219,12 +221,10 @@ describe("a half-done rename", () => {
     expect(applied?.spec).toEqual(shop(["Note"]).spec);
   });
 
-  it("does not hide that completing it erases the old objects", async () => {
-    [live, runtimes] = [NEW_CLASS, [runtime("note", "Note", "Delete")]];
+  it("erases nothing when it is completed, as the last spec did not condemn the old objects", async () => {
+    live = shop(["Memo"], [{ ...ERASING_NOTE, class: "Memo" }]);
     await run(shop(["Memo"]));
-    expect(printed).toEqual([
-      expect.stringMatching(/shop.Note is removed; its objects are deleted/),
-    ]);
+    expect([printed, applied?.spec]).toEqual([[], shop(["Memo"]).spec]);
   });
 });
 

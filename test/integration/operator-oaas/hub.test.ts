@@ -196,6 +196,12 @@ it("gives a site that has missed it the policy Retain before it deletes there", 
   await applyPackage("kept", { environments: ["edge"], deletionPolicy: "Delete" });
   await untilReadySays("kept", "its runtime has not reported yet");
   remotes.set("edge", { reason: "Unreachable", message: "no answer" });
+  await untilReadySays("kept", "no answer");
+  // An older hub has copied Delete to the site.
+  const copied = [{ op: "replace", path: "/spec/deletionPolicy", value: "Delete" }] as const;
+  await atEdge.jsonPatch(RUNTIMES, { namespace: NAMESPACE, name }, copied, {
+    fieldManager: "older",
+  });
   await applyPackage("kept", { environments: ["edge"], deletionPolicy: "Retain" });
   await atHub.delete(PACKAGES, { namespace: NAMESPACE, name: "kept" });
   await untilReadySays("kept", "its objects in edge (no answer)");

@@ -6,6 +6,7 @@ import type { Mutant } from "#hack/mutants/model.ts";
 import { APPLY_MUTANTS } from "./apply.ts";
 import { CACHE_MUTANTS } from "./cache.ts";
 import { CLIENT_MUTANTS } from "./client.ts";
+import { ERASURE_MUTANTS } from "./erasure.ts";
 import { KIND_MUTANTS } from "./kinds.ts";
 import { LIFECYCLE_MUTANTS } from "./lifecycle.ts";
 import { PASS_MUTANTS } from "./passes.ts";
@@ -22,4 +23,5 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
   ...STATUS_MUTANTS,
   ...LIFECYCLE_MUTANTS,
   ...KIND_MUTANTS,
+  ...ERASURE_MUTANTS,
 ];

@@ -8,7 +8,6 @@ const MEMBERS = "controllers/odgm-collection/plan/members.ts";
 const IN_MEMORY = "controllers/odgm-collection/plan/in-memory.ts";
 const META = "controllers/odgm-collection/plan/meta.ts";
 const RESTART = "controllers/odgm-collection/plan/restart.ts";
-const STORAGE = "controllers/odgm-collection/plan/storage.ts";
 const ASSIGNMENT = "controllers/odgm-collection/plan/assignment.ts";
 const HANDOVER = "controllers/odgm-collection/plan/handover.ts";
 const TURN = "controllers/odgm-collection/plan/site/turn.ts";
@@ -101,14 +100,6 @@ export const KIND_MUTANTS: readonly Mutant[] = [
     find: " || !observed.pods.every(serves)",
     replace: "",
     killers: [inCollection("restarts take one serving pod, and only while all others serve")],
-  },
-  {
-    id: "volume-not-retained",
-    breaks: "under Retain the volumes go with their claims",
-    file: STORAGE,
-    find: '      if (volume.reclaimPolicy === "Retain") return [];\n',
-    replace: '      if (volume.reclaimPolicy !== "Recycle") return [];\n',
-    killers: [inCollection("volumes outlive their claims under Retain")],
   },
   {
     id: "proposed-by-hearsay",

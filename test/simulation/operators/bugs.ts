@@ -8,6 +8,8 @@ import { keyOf, KINDS } from "#controllers/runtime/index.ts";
 
 import type { Sabotage } from "#controllers/runtime/testing/index.ts";
 
+import { burstSimulation } from "./bursts.ts";
+import { COPIED_POLICY } from "./copied-policy.ts";
 import { all } from "./world/look.ts";
 import { FOREIGN_LABEL } from "./world/users.ts";
 import type { World } from "./world/world.ts";
@@ -60,6 +62,8 @@ export interface Bug {
   readonly sabotage: Sabotage;
   /** The scenario to run. If absent, scenarios are drawn from seeds. */
   readonly script?: (world: World) => Promise<void>;
+  /** The simulation whose seeds find the bug soonest, if it is not the plain one. */
+  readonly simulation?: typeof burstSimulation;
 }
 
 /** The deliberate bugs of the operators' simulation. */
@@ -171,22 +175,11 @@ export const BUGS: readonly Bug[] = [
     })),
   },
   {
-    name: "gives claims away under Retain",
+    name: "copies Delete to the children",
     caughtBy: "retention",
-    async script(world) {
-      world.users.put("p0", { policy: "Retain" });
-      await world.sim.clock.advance(40_000);
-      world.users.remove("p0");
-      await world.sim.clock.advance(20_000);
-    },
-    sabotage: broken("odgm-collection", (spec) => ({
-      render(observed, plan, defaults) {
-        const rendered = spec.render(observed, plan, defaults);
-        return JSON.parse(
-          JSON.stringify(rendered).replaceAll('"whenDeleted":"Retain"', '"whenDeleted":"Delete"'),
-        ) as ReturnType<Spec["render"]>;
-      },
-    })),
+    saying: "lost the volume",
+    simulation: burstSimulation,
+    sabotage: COPIED_POLICY,
   },
   { name: "writes without the lease", caughtBy: "lease", sabotage: { withoutLease: true } },
   {

@@ -2,6 +2,7 @@
 // invariants.
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
+import { KubeErasurePort } from "#controllers/erasure/port.ts";
 import { odgmCollectionController } from "#controllers/odgm-collection/reconcile.ts";
 import { NO_SOURCES } from "#controllers/opackage/port.ts";
 import { opackageController } from "#controllers/opackage/reconcile.ts";
@@ -55,13 +56,22 @@ export function oaasSimulation(options: OaasOptions): Simulation<World> {
     setup: (sim, dice) => new World(sim, dice, packages),
     controllers(host) {
       const port = simCollectionPort(host, host.world.fleet, host.world.network);
+      const erasure = new KubeErasurePort(host.client);
       return [
         environmentController({ operatorVersion: "sim" }),
-        opackageController({ clusterUid: "cluster", client: NO_SOURCES }),
-        classRuntimeController({ systemNamespace: SYSTEM_NAMESPACE }),
+        opackageController({ clusterUid: "cluster", client: NO_SOURCES, erasure }),
+        classRuntimeController(
+          { systemNamespace: SYSTEM_NAMESPACE },
+          undefined,
+          undefined,
+          undefined,
+          undefined,
+          erasure,
+        ),
         odgmCollectionController(
           { image: "example.com/odgm:1", systemNamespace: SYSTEM_NAMESPACE },
           port,
+          erasure,
         ),
       ];
     },

@@ -14,7 +14,7 @@ const TIMEOUT_MS = 120_000;
 describe("a deliberate bug", () => {
   it.each(BUGS)(
     "that $name is caught by $caughtBy",
-    async ({ caughtBy, saying = "", sabotage, script }) => {
+    async ({ caughtBy, saying = "", sabotage, script, simulation = oaasSimulation }) => {
       const scripted = script === undefined ? {} : { script };
       const run = {
         steps: STEPS,
@@ -24,7 +24,7 @@ describe("a deliberate bug", () => {
       };
       const caught: string[] = [];
       for (const seed of SEEDS) {
-        const { violations } = await simulate(oaasSimulation({ ...run, seed }));
+        const { violations } = await simulate(simulation({ ...run, seed }));
         caught.push(
           ...violations.filter((text) => text.startsWith(`${caughtBy}: `) && text.includes(saying)),
         );

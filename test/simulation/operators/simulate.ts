@@ -4,6 +4,7 @@
 import type { Sabotage, SimulationReport } from "#controllers/runtime/testing/index.ts";
 import { simulate as run } from "#controllers/runtime/testing/index.ts";
 
+import { burstSimulation } from "./bursts.ts";
 import { moveSimulation } from "./moves.ts";
 import { oaasSimulation } from "./oaas.ts";
 import { rawstorSimulation } from "./rawstor/rawstor.ts";
@@ -24,6 +25,8 @@ export interface RunOptions {
 const SMALL_STEPS = 3;
 /** The number of seeds out of twenty that test the rawstor operator. */
 const RAWSTOR_SHARE = 12;
+/** The number of seeds out of twenty whose users commit in bursts. */
+const BURST_SHARE = 3;
 const RAWSTOR_STEPS = 5;
 const BIG_STEPS = 20;
 /** One in this many seeds is a big one. */
@@ -77,5 +80,6 @@ export function simulate(options: RunOptions): Promise<SimulationReport> {
   const isInMemory = seed % MEMORY_EVERY === 0;
   const packages = [isInMemory ? "p2" : seed % PAIR_EVERY === 0 ? "p1" : "p0"] as const;
   if (isSieved) return oaasSieve({ packages, ...common, ...options });
+  if (seed % SHARES >= SHARES - BURST_SHARE) return run(burstSimulation({ ...common, ...options }));
   return run(oaasSimulation({ packages, steps: SMALL_STEPS, ...common, ...options }));
 }

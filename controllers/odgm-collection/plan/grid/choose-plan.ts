@@ -1,5 +1,7 @@
 // Chooses the plan for a collection with pods of its own, a site, a grid, or a class of a grid.
+import { REASONS } from "#api/meta/index.ts";
 import { podOwnerName } from "#api/workload/oaas/programs/odgm-names.ts";
+import { isCondemned } from "#controllers/objects/index.ts";
 
 import { withMove } from "../move.ts";
 import type { Observed } from "../observed.ts";
@@ -14,6 +16,12 @@ import { ownClaimsRefusal, planClass, planWithoutGrid } from "./class.ts";
 import { planGrid } from "./grid.ts";
 import type { ObservedShared } from "./observed.ts";
 import { gridSeen } from "./view.ts";
+
+/** A collection never adopts a marked record. It ends that erasure, and then starts empty. */
+export const ERASING = {
+  reason: REASONS.Deleting,
+  message: "the data of an earlier collection of this name is being erased",
+};
 
 /** A plan, with the view of the observations from which its object and its status are rendered. */
 export interface SharedPlan extends CollectionPlan {
@@ -32,6 +40,10 @@ function naming<Told extends Refusal>(collection: string, told: Told): Told {
 /** Plans the next steps for any kind of OdgmCollection. */
 export function planShared(observed: ObservedShared, now: Date): SharedPlan {
   const planned = planByShape(observed, now);
+  if (isCondemned(observed.stores?.record)) {
+    const { refusal: _ofErasedData, ...rest } = planned;
+    return { ...rest, calls: [], troubles: [], progress: ERASING };
+  }
   const name = podOwnerName(observed.collection);
   const troubles = planned.troubles.map((trouble) => naming(name, trouble));
   const refusal =

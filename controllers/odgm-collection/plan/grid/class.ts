@@ -6,12 +6,12 @@ import { effectiveOdgmCollection, type OdgmCollection } from "#api/oaas/v1alpha1
 import { gridClassOf } from "#api/workload/oaas/programs/grid.ts";
 import { GRID_POSITIONS_MAX } from "#api/workload/oaas/programs/odgm.ts";
 
-import { ADOPT_IDENTITY } from "../lost-identity.ts";
 import type { Observed } from "../observed.ts";
 import { OWN_STEPS, plan, type CollectionPlan } from "../plan.ts";
 import type { Refusal } from "../refusal.ts";
 import { ownerOf, type ObservedClass } from "./observed.ts";
 import { growthBytes, roomBytes } from "./size.ts";
+import { isListed, isMarked } from "./stamps.ts";
 import { classMeta, classView, type GridSeen } from "./view.ts";
 
 type Progress = NonNullable<CollectionPlan["progress"]>;
@@ -26,25 +26,19 @@ export interface ClassPlan {
 }
 
 /**
- * The grid's entry with the data of this OdgmCollection. Under Delete, the data of an earlier
- * OdgmCollection is not inherited: it remains only because the grid was stopped or gone at the
- * deletion. Stores that a user has adopted keep all data, because their OdgmCollections may have
- * been lost with a cluster.
+ * The grid's entry with the data of this OdgmCollection. That of an earlier collection is inherited
+ * only once the grid's record lists the new one, because until then it can be marked.
  */
-export function entryOf({ observed, meta }: GridSeen, self: ObservedClass): GridClass | undefined {
-  const entry = gridClassOf(meta.committed, self.collection.spec.collection);
-  if (entry === undefined || entry.owner === ownerOf(self)) return entry;
-  const isAdopted = observed.collection.metadata.annotations?.[ADOPT_IDENTITY] === "true";
-  return !isAdopted && mayBeLeftOver(entry, self.collection) ? undefined : entry;
+export function entryOf(grid: GridSeen, self: ObservedClass): GridClass | undefined {
+  const entry = gridClassOf(grid.meta.committed, self.collection.spec.collection);
+  if (entry === undefined || isMarked(grid, entry)) return undefined;
+  const isOwn = entry.owner === ownerOf(self) || !mayBeErased(entry, self.collection);
+  return isOwn || isListed(grid, self) ? entry : undefined;
 }
 
-/** Whether the entry may hold the data of a deleted OdgmCollection, which the grid will erase. */
-export function mayBeLeftOver(
-  { deletedWithOwner }: GridClass,
-  { spec, status }: Pick<OdgmCollection, "spec" | "status">,
-): boolean {
-  const isNew = status?.assignmentGeneration === undefined;
-  return deletedWithOwner && spec.deletionPolicy === "Delete" && isNew;
+/** Whether the entry is an earlier OdgmCollection's, and this one has yet to inherit it. */
+export function mayBeErased({ owner }: GridClass, { metadata, status }: OdgmCollection): boolean {
+  return owner !== metadata.uid && status?.assignmentGeneration === undefined;
 }
 
 /** Plans a class from its own spec. */
@@ -148,16 +142,4 @@ function awaited(
   const grid = `OdgmCollection ${observed.collection.metadata.name}`;
   const message = `${grid} has spec.nodes ${pods}, and this class needs ${replicas}`;
   return { reason: REASONS.WaitingForPods, message };
-}
-
-/** True while the grid must and can still erase the data of this deleted OdgmCollection. */
-export function awaitsErasure(grid: GridSeen, self: ObservedClass): boolean {
-  const { metadata, spec } = grid.observed.collection;
-  const isRunning =
-    metadata.deletionTimestamp === undefined && effectiveOdgmCollection(spec).nodes > 0;
-  if (!isRunning || spec.gridOf === undefined || grid.meta.isNew) return false;
-  if (grid.meta.committed === undefined) {
-    return self.collection.status?.assignmentGeneration !== undefined;
-  }
-  return gridClassOf(grid.meta.committed, self.collection.spec.collection)?.owner === ownerOf(self);
 }

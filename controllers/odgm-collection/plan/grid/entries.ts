@@ -1,6 +1,5 @@
 // The list of classes in the next generation of a grid. Data is dropped only on positive evidence:
-// an OdgmCollection that is being deleted under Delete, or its successor. A class that is merely
-// missing from the observations is set to rest, because a cache may lag.
+// the mark of its root. A class that is merely missing from the observations is set to rest.
 import { create, equals } from "@bufbuild/protobuf";
 
 import type { CollectionSpec, Grid, GridClass } from "#api/gen/oaas-admin_pb.ts";
@@ -10,8 +9,9 @@ import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { GRID_POSITIONS_MAX } from "#api/workload/oaas/programs/odgm.ts";
 
 import { entryOf, planClass, planView } from "./class.ts";
-import { ownerOf, retainedClasses, type ObservedClass } from "./observed.ts";
+import { hasAcceptedSpec, ownerOf, type ObservedClass } from "./observed.ts";
 import { growthBytes, roomBytes } from "./size.ts";
+import { isListed, isMarked } from "./stamps.ts";
 import { classView, type GridSeen } from "./view.ts";
 
 /** Plans the entry of one class in the grid's generation; see {@link plannedEntry}. */
@@ -35,15 +35,15 @@ export function planEntries(grid: GridSeen, classes: readonly ObservedClass[], n
     room -= growth;
     return planned;
   };
-  const retained = retainedClasses(grid.observed.collection, classes);
-  const kept = before.flatMap((entry) => {
-    const name = entry.spec?.collection ?? "";
-    const next = nextEntry(grid, entry, named.get(name), planWithinRoom, now);
-    if (next === undefined) return [];
-    return retained.has(name) ? { ...next, deletedWithOwner: false } : next;
-  });
+  const kept = before
+    .filter((entry) => !isMarked(grid, entry))
+    .map((entry) => {
+      const self = named.get(entry.spec?.collection ?? "");
+      // After a rollback, an older operator would erase an entry that still has this flag.
+      return { ...nextEntry(grid, entry, self, planWithinRoom, now), deletedWithOwner: false };
+    });
   const added = [...named.values()]
-    .filter((one) => isAccepted(one) && entryOf(grid, one) === undefined)
+    .filter((one) => isAccepted(grid, one) && entryOf(grid, one) === undefined)
     .flatMap((one) => planWithinRoom(one) ?? [])
     .slice(0, Math.max(0, GRID_POSITIONS_MAX - nextPosition))
     .map((entry, at) => ({ ...entry, position: nextPosition + at }));
@@ -51,41 +51,27 @@ export function planEntries(grid: GridSeen, classes: readonly ObservedClass[], n
   return create(GridSchema, { classes: all, nextPosition: nextPosition + added.length });
 }
 
-/** Whether the class's own pass has checked this spec and recorded its owner. */
-export function isAccepted({ collection, owner }: ObservedClass): boolean {
-  const { metadata, spec, status } = collection;
-  const isCurrent = owner !== undefined && status?.acceptedGeneration === metadata.generation;
-  return isCurrent && metadata.deletionTimestamp === undefined && spec.suspend !== true;
+/** Whether the grid may follow this class's spec. */
+function isAccepted(grid: GridSeen, self: ObservedClass): boolean {
+  return hasAcceptedSpec(self) && isListed(grid, self);
 }
 
-/**
- * The entry of an existing class in the next generation; undefined if its data is to be deleted.
- */
+/** The entry of an existing class in the next generation. */
 function nextEntry(
   grid: GridSeen,
   entry: GridClass,
   self: ObservedClass | undefined,
   planEntry: PlanEntry,
   now: Date,
-): GridClass | undefined {
-  if (self === undefined) return maintained(grid, entry, true, now);
-  const { metadata, spec } = self.collection;
-  if (metadata.deletionTimestamp !== undefined) {
-    const isDeleted = spec.deletionPolicy === "Delete" && entry.owner === ownerOf(self);
-    return isDeleted ? undefined : maintained(grid, entry, true, now);
-  }
+): GridClass {
+  const isGone = self === undefined || self.collection.metadata.deletionTimestamp !== undefined;
+  if (isGone || entryOf(grid, self) === undefined) return maintained(grid, entry, true, now);
   const isResting = entry.spec?.resting === true;
-  const isLeftOver = entryOf(grid, self) === undefined;
-  if (!isAccepted(self)) return maintained(grid, entry, isResting || isLeftOver, now);
-  if (isLeftOver) return undefined;
+  if (!isAccepted(grid, self)) return maintained(grid, entry, isResting, now);
   const planned = planEntry(self);
   if (planned !== undefined) return { ...planned, position: entry.position };
-  return { ...maintained(grid, entry, isResting || spec.nodes === 0, now), ...ownership(self) };
-}
-
-function ownership(self: ObservedClass): Pick<GridClass, "owner" | "deletedWithOwner"> {
-  const deletedWithOwner = self.collection.spec.deletionPolicy === "Delete";
-  return { owner: ownerOf(self), deletedWithOwner };
+  const rests = isResting || self.collection.spec.nodes === 0;
+  return { ...maintained(grid, entry, rests, now), owner: ownerOf(self) };
 }
 
 /** The entry that the class's spec leads to, without its position. */
@@ -94,7 +80,7 @@ function plannedEntry(grid: GridSeen, self: ObservedClass, now: Date): GridClass
   if (next === undefined) return undefined;
   const { replicas, shardType } = effectiveOdgmCollection(self.collection.spec);
   return create(GridClassSchema, {
-    ...ownership(self),
+    owner: ownerOf(self),
     spec: next,
     withoutZenoh: self.isAddressElsewhere,
     wantedReplicas: replicas,

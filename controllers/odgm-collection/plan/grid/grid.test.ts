@@ -14,18 +14,19 @@ import {
 } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 import { GRID_POSITIONS_MAX } from "#api/workload/oaas/programs/odgm.ts";
+import { withStamps, type Stamp } from "#controllers/objects/index.ts";
 import { expectGolden } from "#test/support/golden.ts";
 
 import { renderShared } from "../../render.ts";
 import { computeSharedStatus } from "../../status/grid.ts";
-import { ADOPT_IDENTITY } from "../lost-identity.ts";
 import type { ObservedCollection } from "../observed.ts";
 import { planShared } from "./choose-plan.ts";
 import type { ObservedClass, ObservedShared } from "./observed.ts";
+import { classStamps } from "./stamps.ts";
+import { gridSeen } from "./view.ts";
 
 const now = new Date("2030-01-01T00:00:00Z");
 const GRID = "shop._grid.main";
-const DELETE = { deletionPolicy: "Delete" } as const;
 
 function collectionOf(name: string, spec: OdgmCollectionSpec): ObservedCollection {
   const metadata = { namespace: "shop", name, uid: `${name}-uid`, generation: 1 };
@@ -49,7 +50,17 @@ function unaccepted(one: ObservedClass): ObservedClass {
   return { ...one, collection: { ...one.collection, status: {} } };
 }
 
-/** A grid of one member, which has committed and serves `committed`. */
+function stampOf({ collection, owner = "" }: ObservedClass): Stamp {
+  return { class: collection.spec.collection, root: "root", uid: owner };
+}
+
+/** The grid with these stamps of classes on its record. */
+function stamped(grid: ObservedShared, stamps: readonly Stamp[]): ObservedShared {
+  const record = { metadata: withStamps({}, [{ class: GRID }, ...stamps]) };
+  return { ...grid, stores: { record, set: undefined, claims: [], volumes: [], stamp: undefined } };
+}
+
+/** A grid of one member, which has committed and serves `committed`. Its record lists `classes`. */
 function gridOf(
   classes: readonly ObservedClass[],
   committed?: CollectionSpec,
@@ -72,7 +83,7 @@ function gridOf(
       state: ShardState.READY,
     })),
   });
-  return {
+  const grid: ObservedShared = {
     collection: collectionOf("main", { collection: GRID, gridOf: "shop" }),
     classes,
     pods: [],
@@ -87,10 +98,11 @@ function gridOf(
     members: new Map([[0, { kind: "known", status }]]),
     targets: new Map([[0, { ordinal: 0, address: "10.0.0.1:8082", identity: "" }]]),
   };
+  return stamped(grid, classes.map(stampOf));
 }
 
 function inGrid(self: ObservedClass, committed?: CollectionSpec): ObservedShared {
-  const { classes: _classes, ...grid } = gridOf([], committed);
+  const { classes: _classes, ...grid } = gridOf([self], committed);
   const own = { pods: [], claims: [], members: new Map(), targets: new Map() };
   return { ...own, collection: self.collection, inGrid: { self, grid } };
 }
@@ -137,9 +149,9 @@ it("a grid whose voter is lost dismisses a former voter with the whole generatio
 });
 
 describe("the generation of a grid", () => {
-  const [a, b, gone] = [classOf("A"), classOf("B"), classOf("A", DELETE)];
-  const successor = { ...gone, owner: "another" };
-  const served = { acceptedGeneration: 1, assignmentGeneration: 1 };
+  const [a, b] = [classOf("A"), classOf("B")];
+  const metadata = { ...a.collection.metadata, uid: "another" };
+  const successor = { ...a, owner: "another", collection: { ...a.collection, metadata } };
 
   it.each<[string, readonly (readonly ObservedClass[])[], string]>([
     ["keeps positions whatever the order", [[b], [a, b]], "0 shop.B, 1 shop.A"],
@@ -151,40 +163,35 @@ describe("the generation of a grid", () => {
       ],
       "0 shop.A resting, 1 shop.B",
     ],
-    ["returns it to a later object", [[a], [], [{ ...a, owner: "another" }]], "0 shop.A"],
-    [
-      "drops a deleted class",
-      [
-        [gone, b],
-        [deleting(gone), b],
-      ],
-      "1 shop.B",
-    ],
-    ["does not drop a class that is merely not seen", [[gone], []], "0 shop.A resting"],
-    ["does not give deleted data to a later object", [[gone], [], [successor]], "1 shop.A"],
-    ["gives it to a later object under Retain", [[gone], [], [{ ...a, owner: "x" }]], "0 shop.A"],
-    ["drops no data for an earlier object", [[successor], [deleting(gone)]], "0 shop.A resting"],
-    [
-      "keeps the data of a served class whose ConfigMap was replaced",
-      [[gone], [{ ...successor, collection: { ...gone.collection, status: served } }]],
-      "0 shop.A",
-    ],
-    [
-      "does not serve deleted data while the successor is not accepted",
-      [[gone], [unaccepted(successor)]],
-      "0 shop.A resting",
-    ],
+    ["returns it to a later object", [[a], [], [successor]], "0 shop.A"],
+    ["does not drop a class that is merely not seen", [[a], []], "0 shop.A resting"],
     ["waits for the class's own checks", [[{ ...a, owner: undefined }, b]], "0 shop.B"],
     ["takes no class of another package", [[classOf("A", { collection: "bank.A" })]], ""],
   ])("%s", (_what, passes, want) => {
     expect(places(after(...passes))).toBe(want);
   });
 
-  it("keeps the data of every class on stores that a user has adopted", () => {
-    const observed = gridOf([successor], after([gone]));
-    const metadata = { ...observed.collection.metadata, annotations: { [ADOPT_IDENTITY]: "true" } };
-    const adopted = { ...observed, collection: { ...observed.collection, metadata } };
-    expect(places(proposed(adopted))).toBe("0 shop.A");
+  it.each<[string, readonly Stamp[], string]>([
+    ["drops a marked class", [{ ...stampOf(a), isMarked: true }], ""],
+    [
+      "heeds no mark of another owner",
+      [{ ...stampOf(b), class: "shop.A", isMarked: true }],
+      "0 shop.A resting",
+    ],
+    ["serves no successor that its record does not list", [stampOf(a)], "0 shop.A resting"],
+  ])("%s", (_what, stamps, want) => {
+    expect(places(proposed(stamped(gridOf([successor], after([a])), stamps)))).toBe(want);
+  });
+
+  it("admits no class that its record does not list", () => {
+    expect(places(proposed(stamped(gridOf([a, b]), [stampOf(b)])))).toBe("0 shop.B");
+  });
+
+  it("takes back the Delete that an older operator has copied", () => {
+    const committed = after([a]);
+    for (const entry of committed?.grid?.classes ?? []) entry.deletedWithOwner = true;
+    const next = proposed(gridOf([], committed));
+    expect(next?.grid?.classes).toMatchObject([{ deletedWithOwner: false }]);
   });
 
   it("stays within the size of a log entry, and refuses the class that does not fit", () => {
@@ -223,40 +230,50 @@ describe("the generation of a grid", () => {
   });
 });
 
-describe("the claims of a grid with the policy Delete", () => {
-  const [a, kept, b] = [classOf("A", DELETE), classOf("A"), classOf("B", DELETE)];
+describe("the stamps of a grid", () => {
+  const [a, b] = [classOf("A"), classOf("B")];
+  const marked: Stamp = { ...stampOf(a), isMarked: true };
+  const present = (one: ObservedClass): ObservedClass => ({ ...one, stamp: stampOf(one) });
+  const stampsFor = (grid: ObservedShared, classes: readonly ObservedClass[] = []) =>
+    classStamps(gridSeen(grid), classes);
+  const silent = (grid: ObservedShared): ObservedShared => ({ ...grid, members: new Map() });
 
-  function policyOf(observed: ObservedShared): string | undefined {
-    const { collection } = observed;
-    const spec = { ...collection.spec, ...DELETE };
-    const planned = planShared({ ...observed, collection: { ...collection, spec } }, now);
-    return planned.view.collection.spec.deletionPolicy;
-  }
-
-  it("are deleted with the grid if every class had the policy Delete", () => {
-    expect(policyOf(gridOf([b], after([a, b], [b])))).toBe("Delete");
+  it("give a resting class without a stamp no root", () => {
+    expect(stampsFor(gridOf([], after([a, b])), [present(b)])).toEqual([
+      { class: "shop.A" },
+      stampOf(b),
+    ]);
   });
 
-  it("stay for a class that was given Retain while its spec was refused", () => {
-    expect(policyOf(gridOf([b], after([a, b], [unaccepted(kept), b], [b])))).toBe("Retain");
+  it("keep a class that a lagging generation lacks", () => {
+    expect(stampsFor(gridOf([a], after([])))).toEqual([stampOf(a)]);
   });
 
-  it("stay for a class that was given Retain and removed while no member answered", () => {
-    const committed = after([a, b]);
-    const silent = (classes: readonly ObservedClass[]): ObservedShared => ({
-      ...gridOf(classes),
-      members: new Map(),
-    });
-    let status = {};
-    const policies = [gridOf([a, b], committed), silent([kept, b]), silent([b])].map((seen) => {
-      const observed = { ...seen, collection: { ...seen.collection, status } };
-      status = computeSharedStatus(observed, planShared(observed, now)).fields;
-      return policyOf(observed);
-    });
-    expect(policies).toEqual(["Delete", "Retain", "Retain"]);
-    const running = gridOf([b], committed);
-    const next = proposed({ ...running, collection: { ...running.collection, status } });
-    expect(next?.grid?.classes.map((one) => one.deletedWithOwner)).toEqual([false, true]);
+  it("are not begun while no member tells the classes", () => {
+    const { stores: _none, ...unstamped } = silent(gridOf([], after([a])));
+    expect(stampsFor(unstamped, [present(b)])).toBeUndefined();
+  });
+
+  it("gain a class that an older operator has admitted, even while no member answers", () => {
+    const grid = silent(gridOf([a]));
+    const classes = [
+      { collection: "shop.B", position: 1, state: "Resting", deletionPolicy: "Retain" },
+    ] as const;
+    const collection = { ...grid.collection, status: { classes } };
+    expect(stampsFor({ ...grid, collection })).toEqual([stampOf(a), { class: "shop.B" }]);
+  });
+
+  it("keep a mark until the entry is dropped, and only then list the successor", () => {
+    const successor = present({ ...a, owner: "another" });
+    const found = [silent(gridOf([])), gridOf([], after([a])), gridOf([], after([]))].map((grid) =>
+      stampsFor(stamped(grid, [marked]), [successor]),
+    );
+    expect(found).toEqual([[marked], [marked], [stampOf(successor)]]);
+  });
+
+  it("give retained data to no class that is refused", () => {
+    const refused = present(unaccepted({ ...a, owner: "another" }));
+    expect(stampsFor(gridOf([a], after([a])), [refused])).toEqual([stampOf(a)]);
   });
 });
 

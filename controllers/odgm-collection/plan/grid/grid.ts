@@ -5,7 +5,7 @@ import { create, equals } from "@bufbuild/protobuf";
 import type { CollectionSpec, GridClass } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
-import type { DeletionPolicy, OdgmCollectionSpec, ShardType } from "#api/oaas/v1alpha1/index.ts";
+import type { OdgmCollectionSpec, ShardType } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 
 import type { CollectionCall } from "../calls.ts";
@@ -16,7 +16,7 @@ import { groupsSeen, type GroupSeen } from "../groups.ts";
 import type { Observed } from "../observed.ts";
 import { OWN_STEPS, plan, type CollectionPlan } from "../plan.ts";
 import { planEntries } from "./entries.ts";
-import { retainedClasses, type ObservedClass } from "./observed.ts";
+import type { ObservedClass } from "./observed.ts";
 import { classView, withStatuses, type GridSeen } from "./view.ts";
 
 /** Spec fields that describe OaaS objects. A grid has no objects of its own, so it refuses them. */
@@ -39,10 +39,7 @@ export function planGrid(
 ): { readonly view: Observed; readonly plan: CollectionPlan } {
   const { observed, meta } = grid;
   const { committed } = meta;
-  const view = withSpec(observed, {
-    shardType: weakestShardType(committed),
-    deletionPolicy: deletionPolicyOf(grid, classes),
-  });
+  const view = withSpec(observed, { shardType: weakestShardType(committed) });
   const planned = plan(view, now, {
     ...OWN_STEPS,
     metaSeen: () => ({ ...meta, committed: committed && withAllPartitions(committed) }),
@@ -109,28 +106,6 @@ function weakestShardType(committed: CollectionSpec | undefined): ShardType {
   const types = entriesOf(committed).map(({ spec }) => spec?.shardType);
   if (committed === undefined || types.includes("Basic")) return "Basic";
   return types.includes("Mst") ? "Mst" : "Raft";
-}
-
-/** The claims are deleted with the grid only if they are known to hold no retained class. */
-function deletionPolicyOf(
-  { observed, meta }: GridSeen,
-  classes: readonly ObservedClass[],
-): DeletionPolicy {
-  const { spec, status } = observed.collection;
-  if (spec.deletionPolicy !== "Delete") return "Retain";
-  if (retainedClasses(observed.collection, classes).size > 0) return "Retain";
-  if (meta.committed !== undefined) {
-    return entriesOf(meta.committed).every((one) => one.deletedWithOwner) ? "Delete" : "Retain";
-  }
-  if (status?.assignmentGeneration !== undefined) {
-    return status.classes?.some((one) => one.deletionPolicy === "Retain") ? "Retain" : "Delete";
-  }
-  const { identity, claims, collection } = observed;
-  const isFresh =
-    identity === undefined
-      ? claims.length === 0
-      : "identity" in identity && identity.identity === collection.metadata.uid;
-  return isFresh ? "Delete" : "Retain";
 }
 
 /** The generation with the partitions of all classes, to find out which members hold any. */

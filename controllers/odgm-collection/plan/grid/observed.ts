@@ -1,4 +1,6 @@
 // The observations of a grid and its classes, in addition to those of every collection.
+import type { Stamp, StampedData } from "#controllers/objects/index.ts";
+
 import type { Observed, ObservedCollection } from "../observed.ts";
 
 /** An OdgmCollection that names a grid. */
@@ -10,13 +12,15 @@ export interface ObservedClass {
    * written.
    */
   readonly owner: string | undefined;
+  /** Its stamp; undefined while its root is unknown. */
+  readonly stamp?: Stamp | undefined;
   /** Another namespace owns the short address of the class, and with it the Zenoh keys. */
   readonly isAddressElsewhere: boolean;
   /** An older OdgmCollection that has the same class in the same grid. */
   readonly rival?: string;
 }
 
-/** All observations of one pass. Neither field is set for a collection with pods of its own. */
+/** All observations of one pass. */
 export interface ObservedShared extends Observed {
   /** The collections that name this grid; set only for a grid. */
   readonly classes?: readonly ObservedClass[];
@@ -25,6 +29,8 @@ export interface ObservedShared extends Observed {
    * OdgmCollection does not exist.
    */
   readonly inGrid?: { readonly self: ObservedClass; readonly grid: Observed | undefined };
+  /** The data that the collection is erasing: its own, or a predecessor's. */
+  readonly stamped?: readonly StampedData[];
 }
 
 /** The owner that is recorded, or is about to be. */
@@ -32,17 +38,9 @@ export function ownerOf({ owner, collection }: ObservedClass): string {
   return owner ?? collection.metadata.uid;
 }
 
-/**
- * The classes that have the policy Retain, or had it when they were removed. The generation cannot
- * record a new policy while the grid has no leader, so the status of the grid remembers it.
- */
-export function retainedClasses(
-  { status }: ObservedCollection,
-  classes: readonly ObservedClass[],
-): ReadonlySet<string> {
-  const specs = classes.map(({ collection }) => collection.spec);
-  const present = new Set(specs.map(({ collection }) => collection));
-  const removed = (status?.classes ?? []).filter(({ collection }) => !present.has(collection));
-  const retained = [...specs, ...removed].filter((one) => one.deletionPolicy !== "Delete");
-  return new Set(retained.map(({ collection }) => collection));
+/** Whether the class's own pass has checked this spec and recorded its owner. */
+export function hasAcceptedSpec({ collection, owner }: ObservedClass): boolean {
+  const { metadata, spec, status } = collection;
+  const isCurrent = owner !== undefined && status?.acceptedGeneration === metadata.generation;
+  return isCurrent && metadata.deletionTimestamp === undefined && spec.suspend !== true;
 }

@@ -1,32 +1,39 @@
+import { LABELS } from "#api/meta/index.ts";
 import type { Invariant } from "#controllers/runtime/testing/index.ts";
-import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
-import type { Live } from "#controllers/runtime/index.ts";
 
 import { PACKAGES, RUNTIMES } from "../world/kinds.ts";
 import { all } from "../world/look.ts";
 import type { World } from "../world/world.ts";
 
-function present(world: World, uid: string): Live<OPackage> | undefined {
-  const owner = all(world.sim.server, PACKAGES).find((found) => found.metadata.uid === uid);
-  return owner?.metadata.deletionTimestamp === undefined ? owner : undefined;
-}
-
 /**
- * While a package exists, its workloads keep running, even if its spec is refused. Every accepted
- * spec in this world asks for its deployment, so no operator ever deletes one of its ClassRuntimes.
+ * While a package exists, its workloads keep running, even if its spec is refused. No operator
+ * deletes the ClassRuntime of a deployment that every spec of its package has had.
  */
 export const refusedUntouched: Invariant<World> = {
   name: "refused-untouched",
   source: "prune only if the whole desired set was rendered without error",
-  begin(world, violated) {
-    world.sim.server.storage.subscribe(({ kind, type, stored, actor }) => {
-      if (kind.plural !== RUNTIMES.plural || type !== "DELETED") return;
-      if (actor !== "client") return;
-      for (const reference of stored.object.metadata.ownerReferences ?? []) {
-        const owner = present(world, reference.uid);
-        if (owner === undefined) continue;
-        const { name } = stored.object.metadata;
-        violated(`ClassRuntime ${name} was deleted while package ${owner.metadata.name} is there`);
+  begin({ sim: { server } }, violated) {
+    /** The deployments that each package has never been without, by the package's uid. */
+    const lasting = new Map<string, readonly string[]>();
+    server.storage.subscribe(({ kind, type, stored, previous, actor }) => {
+      if (kind.plural === PACKAGES.plural) {
+        for (const { metadata, spec } of all(server, PACKAGES)) {
+          const { uid, deletionTimestamp } = metadata;
+          const names = (deletionTimestamp ? [] : (spec.deployments ?? [])).map(
+            ({ name, environments: [environment = "default"] = [] }) => `${name} ${environment}`,
+          );
+          const kept = (lasting.get(uid) ?? names).filter((name) => names.includes(name));
+          lasting.set(uid, kept);
+        }
+      }
+      if (kind.plural !== RUNTIMES.plural || type !== "DELETED" || actor !== "client") return;
+      // The operator only ends a deletion that has begun.
+      if (previous?.object.metadata.deletionTimestamp !== undefined) return;
+      const { name, labels, ownerReferences = [] } = stored.object.metadata;
+      for (const owner of ownerReferences.filter(({ uid }) => server.storage.has(uid))) {
+        const own = `${labels?.[LABELS.instance] ?? ""} ${labels?.[LABELS.environment] ?? ""}`;
+        if (lasting.get(owner.uid)?.includes(own) !== true) continue;
+        violated(`ClassRuntime ${name} was deleted while package ${owner.name} is there`);
       }
     });
     return undefined;

@@ -1,120 +1,121 @@
-import { effectiveOdgmCollection, type OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
+import type { ConfigMap, PersistentVolume } from "kubernetes-types/core/v1.js";
+
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { gridClassOf } from "#api/workload/oaas/programs/grid.ts";
+import { stampsOf } from "#controllers/objects/erasure/stamps.ts";
 import { KINDS, type Live } from "#controllers/runtime/index.ts";
+import type { Invariant, Violated } from "#controllers/runtime/testing/index.ts";
 
-import { COLLECTIONS } from "../world/kinds.ts";
-import { conditionsOf, type Invariant } from "#controllers/runtime/testing/index.ts";
+import { Roots } from "../world/roots.ts";
+import { collectionsIn } from "../world/stores.ts";
 import type { World } from "../world/world.ts";
-import { all, one } from "../world/look.ts";
 
-const JUDGED_AFTER_MS = 5_000;
-/** The garbage collector's passes for one deletion: the collection, its set, claims and volumes. */
-const COLLECTIONS_BELOW = 5;
+/** Judges each loss of data by what the user had written at its point of no return. */
+class Judge {
+  readonly #world: World;
+  readonly #violated: Violated;
+  readonly #roots: Roots;
+  /** The name of the collection that has, or had, each identity. */
+  readonly #collections = new Map<string, string>();
+  /** The data whose erasure a user had asked for when it began, as `IDENTITY CLASS`. */
+  readonly #condemned = new Set<string>();
+  /** The last generation of each identity. */
+  readonly #generations = new Map<string, CollectionSpec>();
 
-interface Expected {
-  readonly name: string;
-  readonly uid: string;
-  readonly policy: "Retain" | "Delete";
-  readonly claims: ReadonlyMap<string, string>;
-  readonly identity: string | undefined;
-  readonly identityKey: { readonly namespace: string; readonly name: string };
+  constructor(world: World, violated: Violated) {
+    this.#world = world;
+    this.#violated = violated;
+    this.#roots = new Roots(world);
+  }
+
+  recordChanged(record: Live<ConfigMap>, before: Live<ConfigMap> | undefined): void {
+    const { identity, grid } = record.data ?? {};
+    if (identity === undefined || grid !== undefined) return;
+    this.#collections.set(identity, record.metadata.name.replace(/-identity$/, ""));
+    const known = stampsOf(before).filter(({ isMarked }) => isMarked);
+    for (const { class: cls, isMarked } of stampsOf(record)) {
+      if (isMarked && !known.some((one) => one.class === cls)) this.#condemn(identity, cls);
+    }
+  }
+
+  /** Without its record, data is not found again. */
+  recordDeleted({ data, metadata }: Live<ConfigMap>): void {
+    for (const { format, volume } of this.#world.fleet.stores.values()) {
+      if (format?.identity !== data?.["identity"] || !volume.startsWith("pv-")) continue;
+      this.storeLost(volume, `the record ${metadata.name}`);
+    }
+  }
+
+  volumeReleased(volume: string): void {
+    const { format, served } = this.#world.fleet.stores.get(volume) ?? {};
+    if (format === undefined) return;
+    for (const { spec } of collectionsIn(served)) this.#condemn(format.identity, spec.collection);
+  }
+
+  storeLost(volume: string, what: string): void {
+    const { format, served } = this.#world.fleet.storeOf(volume);
+    if (format === undefined) return;
+    for (const { spec } of collectionsIn(served)) this.#judge(format.identity, spec, what);
+  }
+
+  committed(identity: string, next: CollectionSpec): void {
+    const before = this.#generations.get(identity);
+    this.#generations.set(identity, next);
+    if (next.grid === undefined || this.#world.fleet.begunAnew.has(identity)) return;
+    for (const { spec, position } of before?.grid?.classes ?? []) {
+      if (spec === undefined || gridClassOf(next, spec.collection)?.position === position) continue;
+      this.#judge(identity, spec, "the entry in the grid");
+    }
+    for (const { spec, position } of next.grid.classes) {
+      const cls = spec?.collection ?? "";
+      const isNew = gridClassOf(before, cls)?.position !== position;
+      if (isNew) this.#condemned.delete(`${identity} ${cls}`);
+    }
+  }
+
+  #condemn(identity: string, cls: string): void {
+    const data = this.#roots.dataOf(this.#collections.get(identity) ?? "", cls);
+    if (this.#roots.consents(data)) this.#condemned.add(`${identity} ${cls}`);
+  }
+
+  #judge(identity: string, { collection: cls }: CollectionSpec, what: string): void {
+    this.#condemn(identity, cls);
+    if (this.#condemned.has(`${identity} ${cls}`)) return;
+    this.#violated(`${cls} lost ${what}, although the user's last write did not say Delete`);
+  }
 }
 
-function upToDate(collection: Live<OdgmCollection>): boolean {
-  const ready = conditionsOf(collection).some(
-    (one) => one.type === "Ready" && one.status === "True",
-  );
-  const { observedGeneration } = collection.status ?? {};
-  return ready && observedGeneration === collection.metadata.generation;
+function reclaimPolicyOf(volume: unknown): string | undefined {
+  return (volume as PersistentVolume | undefined)?.spec?.persistentVolumeReclaimPolicy;
 }
 
 /**
- * Returns the objects that must remain, or undefined if the policy had not yet reached claims and
- * volumes.
- */
-function expectation(world: World, collection: Live<OdgmCollection>): Expected | undefined {
-  const { namespace = "", name, uid } = collection.metadata;
-  const { suspend, deletionPolicy: policy } = effectiveOdgmCollection(collection.spec);
-  if (suspend || !upToDate(collection)) return undefined;
-  const names = collectionNames(namespace, name);
-  const set = one(world.sim.server, KINDS.StatefulSet, { namespace, name: names.statefulSet });
-  const whenDeleted = set?.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted;
-  if (set === undefined) return undefined;
-  const claims = all(world.sim.server, KINDS.PersistentVolumeClaim).filter((claim) =>
-    claim.metadata.name.startsWith(`data-${names.statefulSet}-`),
-  );
-  // The StatefulSet controller is a moment behind.
-  const behind = claims.some(
-    (claim) =>
-      (claim.metadata.ownerReferences ?? []).length > 0 !== (whenDeleted === "Delete") ||
-      (claim.metadata.ownerReferences?.some((one) => one.uid !== set.metadata.uid) ?? false),
-  );
-  if (behind) return undefined;
-  const identityKey = { namespace, name: names.identity };
-  return {
-    name,
-    uid,
-    policy,
-    claims: new Map(
-      claims.map((claim) => [claim.metadata.name, claim.spec?.volumeName ?? ""] as const),
-    ),
-    identity: one(world.sim.server, KINDS.ConfigMap, identityKey)?.data?.["identity"],
-    identityKey,
-  };
-}
-
-function judge(world: World, expected: Expected): readonly string[] {
-  const { name, uid, policy, claims, identity, identityKey } = expected;
-  const stored = one(world.sim.server, KINDS.ConfigMap, identityKey);
-  // A controller that has not seen the deletion yet may apply the object again. The object is then
-  // deleted with its owner again.
-  const isGoing = stored?.metadata.ownerReferences?.some((owner) => owner.uid === uid) === true;
-  const record = isGoing ? undefined : stored?.data?.["identity"];
-  const found: string[] = [];
-  const kept = policy === "Retain";
-  if (identity !== undefined && !world.users.recordGone && (record === identity) !== kept) {
-    found.push(`${name} (${policy}): identity record is ${record ?? "gone"}, was ${identity}`);
-  }
-  for (const [claim, volume] of claims) {
-    const key = { namespace: identityKey.namespace, name: claim };
-    const now = one(world.sim.server, KINDS.PersistentVolumeClaim, key)?.spec?.volumeName;
-    if ((now === volume) !== kept) found.push(`${name} (${policy}): ${claim} is ${now ?? "gone"}`);
-  }
-  return found;
-}
-
-/**
- * If a collection was healthy and up to date when its deletion began, its deletionPolicy decides
- * what remains: under Retain its volumes, claims and identity record, and under Delete none of
- * them.
+ * A store, a record or a class of a grid goes only if the user's last write before the point of no
+ * return said Delete. That point is the mark, or else the release of the volume. The store of an
+ * evacuated member holds nothing, and may go at any time.
  */
 export const retention: Invariant<World> = {
   name: "retention",
-  source: "deletionPolicy Retain: data outlives its owner",
+  source: "data is erased only if the object that the user wrote says Delete",
   begin(world, violated) {
-    const expected = new Map<string, Expected | undefined>();
-    /**
-     * The latest collection of each name. A collection adopts the leftovers and applies its own
-     * policy.
-     */
-    const newest = new Map<string, string>();
-    world.sim.server.storage.subscribe(({ kind, type, stored, actor }) => {
-      if (kind.plural !== COLLECTIONS.plural) return;
-      const collection = stored.object as unknown as Live<OdgmCollection>;
-      const { uid, name } = collection.metadata;
-      if (type === "ADDED") newest.set(name, uid);
-      const going = type === "DELETED" || collection.metadata.deletionTimestamp !== undefined;
-      if (!going || expected.has(uid) || actor === "restore") return;
-      expected.set(uid, expectation(world, collection));
-      // Check once the garbage collector and the volume controller have had time. The name may be
-      // reused meanwhile, but the retained claims and record must stay the same.
-      const lateMs = COLLECTIONS_BELOW * world.sim.faults.collectorMsMax;
-      world.sim.clock.schedule(JUDGED_AFTER_MS + lateMs, () => {
-        const wanted = expected.get(uid);
-        const isLast = newest.get(name) === uid;
-        if (wanted === undefined || !isLast || world.sim.isJustRestored) return;
-        for (const problem of judge(world, wanted)) violated(problem);
-      });
+    const judge = new Judge(world, violated);
+    world.sim.server.storage.subscribe(({ kind, type, stored, previous, actor }) => {
+      if (kind.plural === KINDS.ConfigMap.plural) {
+        const [record, before] = [stored, previous].map(
+          (one) => one?.object as unknown as Live<ConfigMap>,
+        );
+        if (record === undefined) return;
+        if (type !== "DELETED") judge.recordChanged(record, before);
+        else if (actor === "client" || actor === "garbage-collector") judge.recordDeleted(record);
+      }
+      if (kind.plural !== KINDS.PersistentVolume.plural) return;
+      const [now, before] = [stored, previous].map((one) => reclaimPolicyOf(one?.object));
+      if (before === "Retain" && now !== before) judge.volumeReleased(stored.object.metadata.name);
+    });
+    world.fleet.witness((deed) => {
+      if (deed.kind === "committed") judge.committed(deed.format.identity, deed.spec);
+      if (deed.kind !== "discarded" || deed.holdings.length === 0) return;
+      judge.storeLost(deed.volume, `the volume ${deed.volume}`);
     });
     return undefined;
   },

@@ -5,8 +5,6 @@ import { parseIdentity } from "#controllers/odgm-collection/plan/identity.ts";
 import { KINDS, keyOf } from "#controllers/runtime/index.ts";
 import { simulate, type Action } from "#controllers/runtime/testing/index.ts";
 
-import { gridPositions } from "../invariants/grid-positions.ts";
-import { INVARIANTS } from "../invariants/index.ts";
 import { oaasSimulation } from "../oaas.ts";
 import { COLLECTIONS, PACKAGES } from "../world/kinds.ts";
 import { all, one } from "../world/look.ts";
@@ -23,11 +21,6 @@ import {
 } from "../world/shop.ts";
 import type { World } from "../world/world.ts";
 
-/** Packages here remove deployments, and a grid may retain more than its spec says. */
-const invariants = [
-  ...INVARIANTS.filter(({ name }) => name !== "refused-untouched" && name !== "retention"),
-  gridPositions,
-];
 const DELETE = { deletionPolicy: "Delete" } as const;
 const RAFT = { shardType: "Raft" } as const;
 
@@ -38,7 +31,6 @@ async function run(script: (world: World, put: Put) => Promise<void>): Promise<v
   const { violations } = await simulate(
     oaasSimulation({
       seed: 1,
-      invariants,
       script: (world) =>
         script(world, async (classes) => {
           applyShop(world, classes);
@@ -239,7 +231,7 @@ describe.each(["Basic", "Raft"] as const)("a grid of %s under faults", (shardTyp
     };
     const others = usual.actions.filter(({ name }) => !name.includes("package"));
     const actions = [edit, remove, ...others];
-    const { violations } = await simulate({ ...usual, invariants, actions, steps: 8 });
+    const { violations } = await simulate({ ...usual, actions, steps: 8 });
     expect(violations).toEqual([]);
   });
 });

@@ -294,11 +294,15 @@ function podOf({ metadata, spec }: Live<StatefulSet>, key: ObjectKey, revision: 
     "statefulset.kubernetes.io/pod-name": key.name,
   };
   const owner = { apiVersion: "apps/v1", kind: "StatefulSet", name, uid, controller: true };
+  const claims = (spec?.volumeClaimTemplates ?? []).map(() => ({
+    name: "data",
+    persistentVolumeClaim: { claimName: `data-${key.name}` },
+  }));
   return {
     apiVersion: "v1",
     kind: "Pod",
     metadata: { ...key, labels, ownerReferences: [owner] },
-    spec: { volumes, topologySpreadConstraints, containers: [] },
+    spec: { volumes: [...volumes, ...claims], topologySpreadConstraints, containers: [] },
   };
 }
 
