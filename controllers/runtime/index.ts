@@ -125,6 +125,7 @@ export { shardFilter, shardLeaseName, shardOf } from "./lifecycle/shard.ts";
 export type { ShardOptions } from "./lifecycle/shard.ts";
 export { stampNames } from "./apply/stamp.ts";
 export type { StampNames } from "./apply/stamp.ts";
+export { isNamespaceDeleted } from "./lifecycle/deleted-namespace.ts";
 export { readClusterUid } from "./lifecycle/cluster-uid.ts";
 export {
   addOperatorFlags,

@@ -92,6 +92,13 @@ describe.each(operatorRights().map((rights) => [rights.name, rights] as const))(
   },
 );
 
+it("the rights in a deleted namespace outlast every kind that can have a finalizer", () => {
+  expect(operatorRights().map(({ finalized }) => finalized.map(({ kind }) => kind))).toEqual([
+    ["OPackage", "ClassRuntime", "OdgmCollection", "OdgmGroup"],
+    ["RawstorVolume"],
+  ]);
+});
+
 it("the rawstor operator writes workloads in its own namespace only", () => {
   const [, rawstor] = operatorRights();
   const wide = [...(rawstor?.served ?? []), ...(rawstor?.cluster ?? [])];

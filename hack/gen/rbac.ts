@@ -2,6 +2,7 @@
 // rights of the framework follow from kind, children, watches and finalizer; to these come the few
 // rules for ports and for the operator itself, each with its reason. Rules are split by where they
 // are needed: in the operator's namespace, in the namespaces that it serves, or cluster-wide.
+import type { KindId } from "#api/meta/index.ts";
 import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import {
   CLUSTER_UID_PERMISSIONS,
@@ -17,6 +18,7 @@ import { ownPermissions as ownOfOaas } from "#operators/oaas/permissions.ts";
 import { controllersOf as rawstorControllers } from "#operators/rawstor/controllers.ts";
 import { ownPermissions as ownOfRawstor, s3Permissions } from "#operators/rawstor/permissions.ts";
 
+import { deletionOrder, keptLabels } from "./deletion-order.ts";
 import { settle, type GeneratedFile, type Generator } from "./generator.ts";
 import { mergeRules, type MergedRule } from "./merge-rules.ts";
 import { yamlText } from "./yaml-text.ts";
@@ -37,6 +39,8 @@ export interface OperatorRights {
   readonly served: readonly MergedRule[];
   /** Rules for cluster-scoped kinds. */
   readonly cluster: readonly MergedRule[];
+  /** The kinds in served namespaces on which the operator may put a finalizer. */
+  readonly finalized: readonly KindId[];
 }
 
 /**
@@ -64,12 +68,16 @@ export function rightsOf(
   }
   const isOwn = ({ namespaces }: PermissionRule): boolean => namespaces !== undefined;
   const isCluster = (rule: PermissionRule): boolean => rule.scope === "Cluster" && !isOwn(rule);
+  const served = mergeRules(rules.filter((rule) => !isOwn(rule) && !isCluster(rule)));
+  const mayPatch = ({ plural }: KindId): boolean =>
+    served.some(({ resources, verbs }) => resources.includes(plural) && verbs.includes("patch"));
   return {
     name,
     namespace,
     own: mergeRules(rules.filter(isOwn)),
-    served: mergeRules(rules.filter((rule) => !isOwn(rule) && !isCluster(rule))),
+    served,
     cluster: mergeRules(rules.filter(isCluster)),
+    finalized: controllers.map(({ kind }) => kind).filter(mayPatch),
   };
 }
 
@@ -133,7 +141,7 @@ const API_VERSION = "rbac.authorization.k8s.io/v1";
 /** A role and its binding to the operator's ServiceAccount. */
 function granted(
   kind: "Role" | "ClusterRole",
-  role: { readonly name: string; readonly namespace?: string },
+  role: { readonly name: string; readonly namespace?: string; readonly labels?: object },
   operator: Pick<OperatorRights, "name" | "namespace">,
   rules: readonly MergedRule[],
 ): readonly object[] {
@@ -156,13 +164,17 @@ function yamlOf(objects: readonly object[]): string {
 
 /**
  * The files of one operator: rights in all namespaces; and, for `--watch-namespaces`, a Role for
- * each namespace that is served and one for Events about cluster-scoped objects, which are in
- * `default`.
+ * each namespace that is served, one for Events about cluster-scoped objects, which are in
+ * `default`, and what the deletion of a served namespace needs.
  */
 export function rbacFiles(operator: OperatorRights): readonly GeneratedFile[] {
-  const { name, own, served, cluster } = operator;
+  const { name, own, served, cluster, finalized } = operator;
   const folder = name.replace(/-operator$/, "");
   const events = mergeRules(EVENT_PERMISSIONS);
+  const labels = keptLabels(name);
+  // A rule without names would cover all namespaces. This one grants nothing new until the overlay
+  // or the chart replaces its name with the served ones.
+  const namespaces = mergeRules(CLUSTER_UID_PERMISSIONS);
   return [
     {
       path: `config/operators/${folder}/rbac.yaml`,
@@ -174,13 +186,20 @@ export function rbacFiles(operator: OperatorRights): readonly GeneratedFile[] {
     },
     {
       path: `config/watched-namespaces/${folder}/rbac.yaml`,
-      content: yamlOf(granted("Role", { name: `${name}-served` }, operator, served)),
+      content: yamlOf(granted("Role", { name: `${name}-served`, labels }, operator, served)),
     },
     {
       path: `config/watched-namespaces/events/${folder}.yaml`,
       content: yamlOf(
         granted("Role", { name: `${name}-events`, namespace: "default" }, operator, events),
       ),
+    },
+    {
+      path: `config/watched-namespaces/deletion/${folder}.yaml`,
+      content: yamlOf([
+        ...granted("ClusterRole", { name: `${name}-namespaces` }, operator, namespaces),
+        ...finalized.flatMap((kind) => deletionOrder(name, kind)),
+      ]),
     },
   ];
 }

@@ -21,7 +21,7 @@ import {
 } from "#controllers/rawstor-volume/plan/handover.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
 import type { Live, Manager, Reader } from "#controllers/runtime/index.ts";
-import { keyOf, keyText, KINDS } from "#controllers/runtime/index.ts";
+import { isNamespaceDeleted, isStatus, keyOf, keyText, KINDS } from "#controllers/runtime/index.ts";
 
 import { isWatched, type SweepParts } from "./sweeper.ts";
 
@@ -96,7 +96,14 @@ export class NodeVisit {
     const fieldSelector = `spec.nodeName=${node}`;
     const pods: Live<Pod>[] = [];
     for (const namespace of this.#parts.watchNamespaces ?? [""]) {
-      pods.push(...(await manager.client.list(KINDS.Pod, { namespace, fieldSelector, signal })));
+      try {
+        pods.push(...(await manager.client.list(KINDS.Pod, { namespace, fieldSelector, signal })));
+      } catch (cause) {
+        // The operator's rights in a watched namespace are deleted with it.
+        const isRefused = namespace !== "" && isStatus(cause, 403);
+        if (isRefused && (await isNamespaceDeleted(manager.client, namespace, signal))) continue;
+        throw cause;
+      }
     }
     return pods.filter(({ spec }) => spec?.nodeName === node);
   }

@@ -1,6 +1,6 @@
 # Operators that serve the namespace shop and no other. For more, copy the folder shop, list it here
-# and add its name to the flags. Rights in all namespaces are taken out; what is left cluster-wide is
-# for cluster-scoped kinds: Environment, OstTarget, nodes, volumes.
+# and add its name to the last two patches. Rights in all namespaces are taken out; what is left
+# cluster-wide is for cluster-scoped kinds: Environment, OstTarget, nodes, volumes.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -39,3 +39,10 @@ patches:
       - op: add
         path: /spec/template/spec/containers/0/args/-
         value: --watch-namespaces=shop
+  - target:
+      kind: ClusterRole
+      name: (oaas|rawstor)-operator-namespaces
+    patch: |
+      - op: replace
+        path: /rules/0/resourceNames
+        value: [shop]

@@ -4,6 +4,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: oaas-operator-served
+  labels:
+    oaas.io/rights-of: oaas-operator
 rules:
   - apiGroups:
       - ""
@@ -282,6 +284,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: oaas-operator-served
+  labels:
+    oaas.io/rights-of: oaas-operator
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

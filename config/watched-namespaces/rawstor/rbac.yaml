@@ -4,6 +4,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: rawstor-operator-served
+  labels:
+    oaas.io/rights-of: rawstor-operator
 rules:
   - apiGroups:
       - ""
@@ -52,6 +54,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: rawstor-operator-served
+  labels:
+    oaas.io/rights-of: rawstor-operator
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

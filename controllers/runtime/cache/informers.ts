@@ -72,6 +72,8 @@ export interface InformersOptions {
   readonly freeze?: boolean;
   /** See {@link ReflectorOptions.silenceMs}. */
   readonly silenceMs?: number;
+  /** See {@link ReflectorOptions.isDeleted}. No namespace counts as deleted if absent. */
+  readonly isDeleted?: (namespace: string, signal: AbortSignal) => Promise<boolean>;
   /** Called when `synced` or `failures` of an informer may have changed. */
   readonly onHealthChange?: () => void;
 }
@@ -120,6 +122,7 @@ class SharedInformer implements Informer {
           logger,
           metrics,
           transform: this.#transform,
+          isDeleted: async (signal) => (await options.isDeleted?.(namespace, signal)) ?? false,
           onInstalledChange: () => this.#installListeners.forEach((listener) => listener()),
           onHealthChange: () => options.onHealthChange?.(),
           ...(silenceMs === undefined ? {} : { silenceMs }),

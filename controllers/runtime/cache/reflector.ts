@@ -38,6 +38,8 @@ export interface ReflectorOptions {
   readonly metrics: Metrics;
   /** A stream that sends nothing for this long counts as dead. Default: 70,000. */
   readonly silenceMs?: number;
+  /** Asked after a 403. A deleted namespace has no objects, so the reflector counts as synced. */
+  readonly isDeleted?: (signal: AbortSignal) => Promise<boolean>;
   /** Called when {@link Reflector.isInstalled} has changed. */
   readonly onInstalledChange?: () => void;
   /** Called when {@link Reflector.synced} or {@link Reflector.failure} may have changed. */
@@ -129,6 +131,8 @@ export class Reflector {
   readonly #syncWaiters: (() => void)[] = [];
   #lastError = "";
   #isInstalled = true;
+  /** Set when the namespace is found deleted, and reset when a watch is accepted. */
+  #isDeleted = false;
 
   constructor(options: ReflectorOptions) {
     this.#options = options;
@@ -180,6 +184,7 @@ export class Reflector {
       } catch (cause) {
         if (signal.aborted) return;
         if (this.#options.kind.optional === true && isStatus(cause, 404)) this.#notInstalled();
+        else if (isStatus(cause, 403)) await this.#refused(cause, startedAtMs, signal);
         else this.#failed(cause, startedAtMs);
         await this.#pause(signal, isOutage(cause));
       }
@@ -214,7 +219,7 @@ export class Reflector {
     }
     if (this.#version === "") {
       const labels = { kind: this.#options.kind.kind, reason: this.#relistReason };
-      if (this.#isInstalled) this.#options.metrics.relists.inc(labels);
+      if (this.#isInstalled && !this.#isDeleted) this.#options.metrics.relists.inc(labels);
       if (!this.#streamingList) await this.#pageList(signal);
       else if (await this.#streamList(signal)) return;
     }
@@ -350,6 +355,7 @@ export class Reflector {
     });
     if (response.status === 200) {
       this.#setInstalled(true);
+      this.#isDeleted = false;
       return response;
     }
     throw new ApiError({
@@ -479,6 +485,21 @@ export class Reflector {
     if (!isKnown) this.#replace([], this.#seen, store.mark(namespace));
     this.#version = "";
     this.#lastError = "";
+    this.#waitMs = backoffMs(BACKOFF, this.#attempt++, world.rng);
+  }
+
+  /** Empties the cache of a deleted namespace. The next attempt lists again, as it may return. */
+  async #refused(refusal: ApiError, startedAtMs: number, signal: AbortSignal): Promise<void> {
+    const { store, namespace, world, isDeleted } = this.#options;
+    try {
+      if ((await isDeleted?.(signal)) !== true) return this.#failed(refusal, startedAtMs);
+    } catch (cause) {
+      return signal.aborted ? undefined : this.#failed(cause, startedAtMs);
+    }
+    if (!this.#isDeleted) this.#log.warn("the watched namespace does not exist or is terminating");
+    this.#isDeleted = true;
+    this.#replace([], this.#seen, store.mark(namespace));
+    this.#version = "";
     this.#waitMs = backoffMs(BACKOFF, this.#attempt++, world.rng);
   }
 

@@ -10,6 +10,7 @@ import { RestClient, type WriteFence } from "../client/rest-client.ts";
 import type { Transport } from "../client/transport.ts";
 import { UndiciTransport } from "../client/undici-transport.ts";
 import type { Metrics } from "../base/metrics.ts";
+import { isNamespaceDeleted } from "./deleted-namespace.ts";
 import { WriteThroughClient } from "./write-through-client.ts";
 import type { World } from "../base/timers.ts";
 
@@ -92,7 +93,13 @@ export class Cluster {
       ...(namespaces === undefined ? {} : { namespaces }),
       ...(silenceMs === undefined ? {} : { silenceMs }),
     };
-    this.informers = new Informers(this.#cacheOptions);
+    // A namespace that is missing in a remote cluster remains a failure, which passes report.
+    const served = name === "" ? (namespaces ?? []) : [];
+    this.informers = new Informers({
+      ...this.#cacheOptions,
+      isDeleted: async (namespace, signal) =>
+        served.includes(namespace) && (await isNamespaceDeleted(this.client, namespace, signal)),
+    });
     this.directClient = new WriteThroughClient(rest, this.informers);
   }
 

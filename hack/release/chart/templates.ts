@@ -151,12 +151,28 @@ function markObject(text: TemplateText, manifest: Manifest): Manifest {
     if (metadata.name === "zenoh") return markZenohRouter(text, marked);
     return metadata.name === "gateway" ? markGatewayTls(text, marked) : marked;
   }
+  if (kind === "ClusterRole" && metadata.name.endsWith("-operator-namespaces")) {
+    return markServedNames(text, manifest as Role);
+  }
   if (kind === "NetworkPolicy") return markNetworkPolicy(text, manifest);
   // Keep the namespace: deleting it deletes the CA, the targets' data and an admin's own objects.
   if (kind === "Namespace") return withAnnotation(manifest, KEEP);
   // The maps stay after an uninstall. If one is deleted then, the next mds deletes its data.
   if (PROTECTIONS.includes(metadata.name)) return withAnnotation(manifest, KEEP);
   return markOptional(text, manifest);
+}
+
+interface Role extends Manifest {
+  readonly rules: readonly { readonly resourceNames?: readonly string[] }[];
+}
+
+/** Limits a role for Namespace objects to those that are served. */
+function markServedNames(text: TemplateText, role: Role): Role {
+  const names = text.always("resourceNames", WATCHED);
+  return {
+    ...role,
+    rules: role.rules.map(({ resourceNames: _, ...rule }) => ({ ...rule, ...names })),
+  };
 }
 
 function withAnnotation(
@@ -176,7 +192,7 @@ const WIDE = ["oaas-operator", "rawstor-operator"];
 
 function conditionOf({ kind, metadata: { name } }: Manifest): string | undefined {
   if (kind.startsWith("ClusterRole") && WIDE.includes(name)) return `not ${WATCHED}`;
-  if (name === "rawstor-operator-events") return RAWSTOR;
+  if (/^rawstor-operator-(events$|namespaces$|outlasts-)/.test(name)) return RAWSTOR;
   if (kind !== "Namespace") return undefined;
   // Helm has made the namespace of the release, and refuses to make it again.
   const isOther = `ne $.Release.Namespace "${name}"`;

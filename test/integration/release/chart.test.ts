@@ -52,6 +52,15 @@ describe("the chart", () => {
     expect(comparable(await release.template(...args))).toEqual(comparable(overlay));
   });
 
+  it("lets only the installed operators read only the watched Namespaces", async () => {
+    const args = ["--set", "watchNamespaces={a,b}", "--set", "rawstor.enabled=false"];
+    const objects = comparable(await release.template(...args));
+    expect(Object.keys(objects).filter((key) => key.includes("/rawstor-operator"))).toEqual([]);
+    expect(objects["ClusterRole /oaas-operator-namespaces"]).toMatchObject({
+      rules: [{ resources: ["namespaces"], resourceNames: ["a", "b"], verbs: ["get"] }],
+    });
+  });
+
   it("refuses a misspelt value by name", async () => {
     for (const path of ["gatway.replicas", "gateway.replica", "operator.resources.request"]) {
       const { code, stderr } = await release.tryHelm([

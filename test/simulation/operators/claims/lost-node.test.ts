@@ -127,6 +127,17 @@ it("pods of a namespace that is not watched are not taken for gone", async () =>
   expect(nodeOf(id)).toBe("n1");
 });
 
+it("a watched namespace that was deleted does not hold up the others", async () => {
+  const id = await begin({ watchNamespaces: ["deleted", SHOP] });
+  const { intercept } = world.server;
+  world.server.intercept = (request, isWatch) =>
+    request.path.includes("/namespaces/deleted/")
+      ? { kind: "answer", status: 403 }
+      : intercept(request, isWatch);
+  await loseNode();
+  expect(nodeOf(id)).toBeUndefined();
+});
+
 it("a pod keeps its volume until its grace period ends", async () => {
   const id = await begin();
   world.node("Unknown");
