@@ -1,4 +1,6 @@
 // User flows that exercise every way in which the operators act on the API server.
+import { classAddressName } from "#api/workload/oaas/classes/class-address.ts";
+
 import { eventually, type Reported, type World } from "./world.ts";
 
 const OAAS = "oaas.io/v1alpha1";
@@ -73,6 +75,19 @@ export async function packages(world: World, namespace: string): Promise<void> {
   await world.apply(packageOf({ ...full, deployed: false }, namespace));
   await untilCount(world, "classruntimes", namespace, 0);
   await world.cluster.kubectl(["delete", "opackage", full.name, "-n", namespace]);
+}
+
+/** Removes a class that never served. The record of its address goes with it. */
+export async function unusedAddress(world: World, namespace: string): Promise<void> {
+  const off = { apiVersion: OAAS, kind: "OPackage", metadata: { name: "off", namespace } };
+  const spec = { state: "Disabled", classes: [{ name: "Note" }] };
+  const deployments = [{ name: "note", class: "Note" }];
+  const record = () => world.get("configmap", classAddressName("off.Note"), "oaas-system");
+  await world.apply({ ...off, spec: { ...spec, deployments } });
+  await untilReason(world, "opackage", off.metadata, "Ready");
+  await eventually("the address is recorded", record);
+  await world.apply({ ...off, spec });
+  await eventually("the record is gone", async () => (await record()) === undefined);
 }
 
 /** Runs the flow in which a package is held because another one depends on it. */

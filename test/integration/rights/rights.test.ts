@@ -15,6 +15,7 @@ import {
   packageOf,
   packages,
   storage,
+  unusedAddress,
 } from "./flows.ts";
 import type { AuditedRequest } from "./recording.ts";
 import { UNUSED, type Part } from "./unused.ts";
@@ -81,6 +82,7 @@ describe("with --watch-namespaces=shop", () => {
     const flags = ["--watch-namespaces=shop"];
     running.push(await world.run("oaas", flags), await world.run("rawstor", flags));
     await Promise.all([packages(world, "shop"), storage(world, "shop"), issuer(world, "within")]);
+    await unusedAddress(world, "shop");
     await stopAll();
     within.push(...(await world.recorded()));
     expect(refused(within)).toEqual([]);
