@@ -119,8 +119,9 @@ export function gridProblems(
 function rollbackProblems({ metadata, spec }: OdgmCollection): readonly Problem[] {
   if (spec.gridOf !== undefined) return [];
   const message =
-    `OdgmCollection ${metadata.name ?? ""} has lost spec.gridOf in a rollback: set its ` +
-    "deletionPolicy to Retain, delete this package, and apply it with its grids and Retain";
+    `OdgmCollection ${metadata.name ?? ""} has lost spec.gridOf in a rollback: set ` +
+    "deletionPolicy Retain on every deployment, because Delete erases its data; then delete this " +
+    "package, and apply it with its grids";
   return [invalid("spec.deployments", message)];
 }
 
