@@ -6,6 +6,7 @@ import ts from "typescript";
 
 import { errorMessage } from "#api/base/index.ts";
 
+import type { Check } from "./checks.ts";
 import { crdDocument } from "./document.ts";
 import type {
   ColumnTag,
@@ -17,7 +18,7 @@ import type {
 import { builtInNameOf } from "./kubernetes/parser.ts";
 import { createTypeProgram, diagnosticText, ownFiles, positionIn } from "./program.ts";
 import type { ProgramOptions } from "./program.ts";
-import { rulesOf } from "./rules.ts";
+import { ruleList, rulesOf } from "./rules.ts";
 import type { Schema } from "./schema.ts";
 import { SchemaSource } from "./schema-source.ts";
 import { descriptionOf, Sources } from "./source.ts";
@@ -40,6 +41,8 @@ export interface CompileOptions {
   readonly requireDescriptions?: boolean;
   /** The maximum length of a description in characters; unlimited if absent. */
   readonly descriptionMax?: number;
+  /** Computes further `@check` entries for the spec of a kind, from its compiled schema. */
+  readonly specChecks?: (kind: string, spec: Schema) => readonly Check[];
 }
 
 /** A compiled CRD. */
@@ -110,7 +113,9 @@ function compileProgram(
   return kinds.flatMap((kind) => {
     // Versions in different files may use the same type names, so the kind's own file comes first.
     const sources = new Sources([kind.getSourceFile(), ...files]);
-    const part = attempt(() => compileKind({ kind, program, sources, schemas, structural }));
+    const part = attempt(() =>
+      compileKind({ kind, program, sources, schemas, structural }, options),
+    );
     return part === undefined ? [] : [part];
   });
 }
@@ -132,7 +137,7 @@ interface KindInput {
 
 const ROOT_MEMBERS = ["apiVersion", "kind", "metadata", "spec", "status"];
 
-function compileKind(input: KindInput): CrdParts {
+function compileKind(input: KindInput, { specChecks }: CompileOptions): CrdParts {
   const { kind, sources, schemas, structural } = input;
   const where = positionIn(kind.getSourceFile(), kind.getStart());
   const tags = tagsOf(kind);
@@ -159,23 +164,32 @@ function compileKind(input: KindInput): CrdParts {
     }
   };
   const crd = tags.get("crd") as CrdTag;
-  const rules = rulesOf(Object.fromEntries(tags), true);
+  const name = crd.kind ?? kind.name.text;
+  const specSchema = compile(spec, "spec");
+  const rules = rulesOf(Object.fromEntries(tags), { properties: { spec: specSchema } }, true);
   problems.push(...rules.problems.map((problem) => `${where}: ${problem}`));
   const parts: CrdParts = {
-    kind: crd.kind ?? kind.name.text,
+    kind: name,
     description: descriptionOf(kind),
     crd,
     columns: (tags.get("printcolumns") as readonly ColumnTag[] | undefined) ?? [],
     scale: tags.get("scale") as Schema | undefined,
     selectable: (tags.get("selectable") as readonly string[] | undefined) ?? [],
     rules: rules.rules,
-    spec: compile(spec, "spec"),
+    spec: withChecks(specSchema, specChecks?.(name, specSchema) ?? []),
     isSpecRequired: !spec.isOptional,
     status: status === undefined ? undefined : compile(status, "status"),
     where,
   };
   if (problems.length > 0) throw new Error(problems.join("\n"));
   return parts;
+}
+
+function withChecks(schema: Schema, checks: readonly Check[]): Schema {
+  const { rules, problems } = rulesOf({ check: checks }, schema, true);
+  if (problems.length > 0) throw new Error(problems.join("\n"));
+  if (rules.length === 0) return schema;
+  return { ...schema, "x-kubernetes-validations": [...ruleList(schema), ...rules] };
 }
 
 interface RootMember {

@@ -42,6 +42,7 @@ const HANDLED: readonly Row[] = [
   ["descriptions: cut short", "description-links", { descriptionMax: 30 }],
   ["lists: atomic, set and map", "lists"],
   ["rules: written out, @immutable and @growonly", "rules"],
+  ["rules: @check, which tolerates a stored mistake", "checks"],
   ["subresources, columns, selectable fields, names", "subresources-and-columns"],
   ["several versions", "versions"],
   [
@@ -79,6 +80,7 @@ const REFUSED: readonly Row[] = [
   ["strings, lists and maps without a bound", "unbounded"],
   ["list types and keys that are wrong", "lists-that-are-wrong"],
   ["rules without a message, oldSelf in lists", "rules-that-are-wrong"],
+  ["checks of fields that do not exist", "checks-that-are-wrong"],
   ["names of fields", "names-of-fields"],
   ["methods", "method"],
   ["two types of one name", "two-types-of-one-name"],

@@ -66,7 +66,7 @@ const KNOWN = new Set<string>([
   ...PASSED,
   ..."type description format default enum const anyOf properties required".split(" "),
   ..."additionalProperties items uniqueItems anyCase growonly immutable recursionDepth".split(" "),
-  ..."builtIn inherited deprecated examples title".split(" "),
+  ..."builtIn check inherited deprecated examples title".split(" "),
   "x-kubernetes-int-or-string",
   "x-kubernetes-preserve-unknown-fields",
   "x-kubernetes-validations",
@@ -140,7 +140,7 @@ export class StructuralCompiler {
     const out: Record<string, unknown> = { ...this.#text(schema), ...shape };
     for (const key of PASSED) if (bare[key] !== undefined) out[key] = bare[key];
     if (nullable) out["nullable"] = true;
-    const { rules, problems } = rulesOf(bare, inner.correlatable);
+    const { rules, problems } = rulesOf(bare, shape, inner.correlatable);
     for (const problem of problems) this.#refuse(inner, problem);
     const all = [...ruleList(shape), ...rules];
     if (all.length > 0) out["x-kubernetes-validations"] = all;

@@ -146,6 +146,9 @@ export const RULE_TAGS: Checks = {
   ),
   immutable: heldFields({ except: objectOf({ from: STRING, to: STRING }, {}) }),
   growonly: heldFields({ unless: TEXT }),
+  check: listOf(
+    objectOf({ rule: TEXT, message: TEXT }, { each: listOf(TEXT), when: TEXT, unless: TEXT }),
+  ),
 };
 
 /** The compiler's own tags, which the schema generator must pass on. */
