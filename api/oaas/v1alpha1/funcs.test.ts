@@ -1,6 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import {
+  builtinOf,
   effectiveBinding,
   effectiveClass,
   effectiveClassRuntime,
@@ -15,6 +16,14 @@ import {
   parseFunctionRef,
   wireClassId,
 } from "./index.ts";
+
+it.each([
+  ["logical.get", "Get"],
+  ["read", undefined],
+  ["toString", undefined],
+])("the built-in function %s is %s", (name, want) => {
+  expect(builtinOf(name)).toBe(want);
+});
 
 describe("references", () => {
   it.each([

@@ -38,7 +38,8 @@ export function effectiveFunction(spec: FunctionSpec): EffectiveFunction {
 
 /** The operation of the Builtin function with this name; undefined if none is served. */
 export function builtinOf(name: string): BuiltinFunction | undefined {
-  return BUILTINS[name.slice(name.lastIndexOf(".") + 1)];
+  const operation = name.slice(name.lastIndexOf(".") + 1);
+  return Object.hasOwn(BUILTINS, operation) ? BUILTINS[operation] : undefined;
 }
 
 const BUILTINS: Readonly<Partial<Record<string, BuiltinFunction>>> = {

@@ -41,7 +41,7 @@ function functions(url: string, order = ORDER) {
   const macros = { order, try: TRY, slow: SLOW, loop: loop("loop") };
   return [
     { name: "alone", url, concurrency: "Exclusive" },
-    ...["New", "Get", "Update", "Delete"].map((name) => ({
+    ...["New", "Get", "Update", "Delete", "Purge"].map((name) => ({
       name: name.toLowerCase(),
       builtin: name,
     })),
@@ -86,6 +86,11 @@ describe("builtin functions", () => {
     expect(await call("b-1", "get")).toEqual({ owner: "anna", n: { deep: [2] } });
     await call("b-1", "delete");
     expect(await failureOf(call("b-1", "get"))).toMatchObject({ code: "NO_OBJECT" });
+  });
+
+  it("of a later release are refused, and do not answer with the object", async () => {
+    await call("b-2", "new", { secret: 1 });
+    expect(await failureOf(call("b-2", "purge"))).toMatchObject({ code: "UNSUPPORTED" });
   });
 
   it("find an id for a new object, the same one if the call comes again", async () => {

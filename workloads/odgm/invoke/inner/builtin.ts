@@ -68,7 +68,7 @@ export function runBuiltin(host: InnerHost, job: InnerJob, done: CallEnded): () 
       const called = [Method.LIST_VALUES, ListValuesRequestSchema, asked] as const;
       return ask(host, job, called, memberPage, done);
     }
-    default:
+    case "Get":
       return ask(
         host,
         job,
@@ -76,6 +76,10 @@ export function runBuiltin(host: InnerHost, job: InnerJob, done: CallEnded): () 
         ([response = new Uint8Array(0)]) => objectJson(host, request.clsId, response),
         done,
       );
+    default: {
+      const text = `function "${fn.name}" is the built-in ${fn.builtin}, which this data pod lacks`;
+      throw refuse("UNSUPPORTED", `${text}; use the image of the operator's release`);
+    }
   }
 }
 
