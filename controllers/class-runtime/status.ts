@@ -125,7 +125,7 @@ export function computeStatus(
       ...retained.conditions,
       ...goals.conditions,
       ...(rules === undefined ? [] : [rules.condition, ...rules.warnings]),
-      ...runtimeWarning(observed.runtime.spec, plan.methods),
+      ...runtimeWarning(observed.runtime, plan.methods),
       ...upgradeConditions(observed, deferNewFormats),
       ...calls.conditions,
       ...mirrorPodFaults([observed.collection]),

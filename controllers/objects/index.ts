@@ -24,7 +24,12 @@ export {
 export type { FunctionUrlSettings, UrlScope } from "./classes/function-urls.ts";
 export { groupProblems, memoryProblem } from "./classes/group-problems.ts";
 export { lastWords, oneLine } from "./diagnostics/one-line.ts";
-export { durableCallsWarnings, optionWarnings, specWarning } from "./classes/options.ts";
+export {
+  durableCallsWarnings,
+  optionWarnings,
+  specWarning,
+  strongMstWarnings,
+} from "./classes/options.ts";
 export { lastRefusal } from "./diagnostics/pod-refusal.ts";
 export type { PodRefusal } from "./diagnostics/pod-refusal.ts";
 export { lastingCrash, podTrouble, refusedPods } from "./diagnostics/pod-trouble.ts";
@@ -93,6 +98,8 @@ export {
   RESTRICTED_POD_FIELDS,
 } from "./classes/pod-allowance.ts";
 export type { PodAllowance } from "./classes/pod-allowance.ts";
+export { callableNames, eventCalls, macroCalls } from "./classes/unknown-calls.ts";
+export { unknownCallWarnings, type Callable, type NamedCall } from "./classes/unknown-calls.ts";
 export { podSettingsProblems } from "./classes/pod-settings.ts";
 export { classEgress, classServiceSelector, RELAY_EGRESS } from "./builders/egress.ts";
 export { CONNECTION_ADVICE, connectionsFailing } from "./diagnostics/failing-connections.ts";

@@ -2,7 +2,7 @@
 // deployment. A plan is complete even when it is refused, so that the status can still report the
 // running deployments.
 
-import { REASONS } from "#api/meta/index.ts";
+import { REASONS, type FieldProblem } from "#api/meta/index.ts";
 import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
 import { refusalOf, type Halt, type Problem } from "#controllers/objects/index.ts";
 
@@ -18,6 +18,7 @@ import { vanishedProblems } from "./plan/remote-record.ts";
 import { resolveClass, type Resolution } from "./plan/resolve.ts";
 import { packageRuleProblems } from "./plan/rules.ts";
 import { abandonedSiteProblems } from "./plan/site-problems.ts";
+import { callWarnings } from "./plan/unknown-calls.ts";
 import { validatePackage } from "./plan/validate.ts";
 
 /** The decisions of one pass over a package. `halt` is the reason to touch nothing, if any. */
@@ -25,6 +26,8 @@ export interface PackagePlan {
   readonly halt: Halt | undefined;
   /** All problems of the package, in document order where possible. */
   readonly problems: readonly Problem[];
+  /** Macro steps, triggers and timers that call nothing. They do not stop the package. */
+  readonly callWarnings: readonly FieldProblem[];
   /** Dependencies that do not exist yet. */
   readonly missing: readonly string[];
   /** Classes of the package that could be resolved, in their order. */
@@ -65,6 +68,7 @@ export function plan(seen: ObservedPackage): PackagePlan {
   return {
     halt,
     problems,
+    callWarnings: callWarnings(observed, deployments),
     missing,
     classes,
     deployments,

@@ -4,6 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 import { MemberStatusSchema } from "#api/gen/oaas-admin_pb.ts";
 import type {
   ClassRuntime,
+  ClassRuntimeSpec,
   OdgmCollectionSpec,
   OPackage,
   ShardType,
@@ -96,10 +97,30 @@ describe("SpecWarning", () => {
     );
   });
 
+  const ofRuntime = (spec: Partial<ClassRuntimeSpec>) =>
+    runtimeWarning({ spec: { class: "p.A", ...spec } } as ClassRuntime);
+
   it("of a runtime has its path", () => {
-    expect(runtimeWarning({ class: "p.A", collection: { options } })).toEqual([
-      warning("spec.collection.options"),
-    ]);
+    expect(ofRuntime({ collection: { options } })).toEqual([warning("spec.collection.options")]);
+  });
+
+  it("of a runtime names a macro step that calls nothing of its class", () => {
+    const steps = [
+      { name: "a", function: "nope", target: "Other/0/a" },
+      { name: "b", function: "flow" },
+      { name: "c", function: "nope" },
+    ];
+    const [found] = ofRuntime({ functions: [{ name: "flow", type: "Macro", macro: { steps } }] });
+    expect(found?.message).toMatch(/^spec.functions\[0\].macro.steps\[2\].function: class p.A /);
+  });
+
+  it.each([1, 2])("names Strong on %d Mst replicas if it cannot be read", (replicas) => {
+    const resolvedClass = { consistency: "Strong" } as const;
+    const collection = { shardType: "Mst", replicas } as const;
+    const message = expect.stringMatching(/^spec.resolvedClass.consistency: .* consistency None/);
+    const want = replicas === 1 ? [] : [{ type: "SpecWarning", message }];
+    expect(ofRuntime({ resolvedClass, collection })).toMatchObject(want);
+    expect(ofCollection({ resolvedClass, ...collection }, true)).toMatchObject(want);
   });
 
   function ofCollection(spec: Partial<OdgmCollectionSpec>, checksVariables: boolean) {

@@ -2,7 +2,12 @@
 
 import type { ConditionDraft, FieldProblem, NamedValue } from "#api/meta/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
-import { durableCallsWarning, type ShardType } from "#api/oaas/v1alpha1/index.ts";
+import {
+  durableCallsWarning,
+  type ClassBody,
+  type CollectionShape,
+  type ShardType,
+} from "#api/oaas/v1alpha1/index.ts";
 import { idleOptionWarning, unknownOptionWarning } from "#api/workload/oaas/programs/options.ts";
 
 import { describeProblems } from "../problems.ts";
@@ -33,6 +38,18 @@ export function durableCallsWarnings(
   const message = durableCallsWarning(...given);
   if (message === undefined) return [];
   return [{ reason: REASONS.ImplicitDurableCalls, path: "spec.durableCalls", message }];
+}
+
+/** The warning for Strong on several Mst replicas, which the API server refuses only when new. */
+export function strongMstWarnings(
+  { consistency }: ClassBody = {},
+  { shardType, replicas = 1 }: CollectionShape = {},
+): readonly FieldProblem[] {
+  if (consistency !== "Strong" || shardType !== "Mst" || replicas === 1) return [];
+  const message =
+    "several Mst replicas cannot answer Strong reads, so every read fails; set consistency None, " +
+    "or copy the objects into a class with shardType Raft";
+  return [{ reason: REASONS.Unsupported, path: "spec.resolvedClass.consistency", message }];
 }
 
 /** The condition SpecWarning, or nothing if there are no warnings. */

@@ -2,11 +2,11 @@
 import { REASONS, type ConditionDraft, type FieldProblem } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { FIRST_CALL_FORMAT, SECOND_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
-import { optionWarnings, specWarning } from "#controllers/objects/index.ts";
+import { optionWarnings, specWarning, strongMstWarnings } from "#controllers/objects/index.ts";
 
 import type { Observed } from "../plan/observed.ts";
 
-/** The condition, if the spec has options without effect or a rule that a member ignores. */
+/** The condition, if the spec has settings that fail, have no effect, or a member ignores. */
 export function collectionWarning(
   observed: Observed,
   callFormat?: number,
@@ -14,6 +14,7 @@ export function collectionWarning(
   const { spec } = observed.collection;
   const { shardType } = effectiveOdgmCollection(spec);
   return specWarning([
+    ...strongMstWarnings(spec.resolvedClass, spec),
     ...uncheckedVariables(observed),
     ...(callFormat === FIRST_CALL_FORMAT ? idleDurableOptions(observed) : []),
     ...optionWarnings(spec.options, "spec.options", shardType),

@@ -41,10 +41,15 @@ export function eventProblems(
     found.push(...of(target, `triggers[${i}]`));
     if (source.function === undefined) return;
     if (accessOf(scope, self, source.function) !== "none") return;
-    const message = `class ${wireClassId(self)} has no function ${source.function}`;
-    found.push(invalid(`${path}.triggers[${i}].source.function`, message));
+    found.push(unboundProblem(self, source.function, `${path}.triggers[${i}].source.function`));
   });
   return found;
+}
+
+/** A method counts only with a binding, because its name is unknown until the code runs. */
+function unboundProblem(member: PackageMember, fn: string, path: string): Problem {
+  const fix = "correct the name, or list it in the functions of the class, also if it is a method";
+  return invalid(path, `class ${wireClassId(member)} has no function ${fn}; ${fix}`);
 }
 
 function targetProblems(
@@ -58,9 +63,7 @@ function targetProblems(
   if (problems.length > 0) return problems;
   const access = accessOf(scope, member, target.function);
   const id = wireClassId(member);
-  if (access === "none") {
-    return [invalid(`${path}.function`, `class ${id} has no function ${target.function}`)];
-  }
+  if (access === "none") return [unboundProblem(member, target.function, `${path}.function`)];
   if (access === "unknown" || access === "Public" || id === wireClassId(self)) return [];
   if (access === "Internal" && member.package === self.package) return [];
   const only = access === "Internal" ? `package ${member.package}` : "that class";

@@ -7,12 +7,12 @@ import type { PackagePlan } from "../plan.ts";
 import type { DeploymentPlan } from "../plan/deployments.ts";
 
 /**
- * The condition, if deployments have options without effect on their planned shard type, if
- * classes cannot call each other in every cluster, if sites hide the type of the data, or if
- * durable methods lack `durableCalls`.
+ * The condition, if calls name nothing, if deployments have options without effect on their planned
+ * shard type, if classes cannot call each other in every cluster, if sites hide the type of the
+ * data, or if durable methods lack `durableCalls`.
  */
 export function packageWarning(
-  { deployments }: PackagePlan,
+  { deployments, callWarnings }: PackagePlan,
   durableCalls?: DurableCalls,
 ): readonly ConditionDraft[] {
   const classes = runtimesOf(deployments).map(({ spec, status }) => ({
@@ -20,6 +20,7 @@ export function packageWarning(
     methods: status?.methods ?? [],
   }));
   return specWarning([
+    ...callWarnings,
     ...durableCallsWarnings(classes, durableCalls, "the OPackage or oaas.yaml"),
     ...deployments.flatMap(({ deployment, path, data }) =>
       data === undefined
