@@ -15,7 +15,7 @@ let agent: ObjectProxy;
 beforeEach(async () => {
   model = new MockModel();
   Object.assign(process.env, await model.listen());
-  world = new TestWorld({ "agent.Agent": Agent }, { durableCalls: "Hold" });
+  world = new TestWorld({ "agent.Agent": Agent });
   agent = world.object("agent.Agent", "anna");
   const notes = Array.from({ length: 100 }, (_, at) => ({ role: "user", text: `note ${at}` }));
   await agent.invoke("append", notes);

@@ -17,7 +17,7 @@ beforeEach(async () => {
   provider = new MockProvider();
   Object.assign(process.env, await provider.listen());
   const classes = { "shop.Account": Account, "shop.Cart": Cart, "shop.Order": Order };
-  world = new TestWorld(classes, { durableCalls: "Hold" });
+  world = new TestWorld(classes);
   account = world.object("shop.Account", "login:alice");
   cart = world.object("shop.Cart", "login:alice");
 });

@@ -46,6 +46,7 @@ import { MemorySends } from "./memory-sends.ts";
 import { MemoryStreams } from "./memory-streams.ts";
 import { startTimers, type TimersHost } from "./memory-timers.ts";
 import { MemoryWatches, resultsOf, type WatchedCall } from "./memory-watches.ts";
+import { parseDurableCalls, readDurableCalls } from "./project-settings.ts";
 import { actAs, callerFor, classCaller, parseTestCaller, type TestCaller } from "./test-callers.ts";
 
 export type { TestCaller };
@@ -63,7 +64,10 @@ export interface TestWorldOptions {
   readonly objectIds?: ObjectIds;
   /** The namespace of the classes, which shows when a class is the caller. Default "default". */
   readonly namespace?: string;
-  /** "Hold" if a durable call keeps its object between attempts. Default "Interleave". */
+  /**
+   * "Hold" if a durable call keeps its object between attempts. Default: as in the oaas.yaml of the
+   * project in the working directory, else "Interleave".
+   */
   readonly durableCalls?: DurableCalls;
   /** The `timers` of each "package.Class", as oaas.yaml has them. They fire as the time passes. */
   readonly timers?: Readonly<Record<string, readonly Timer[]>>;
@@ -123,12 +127,9 @@ export class TestWorld implements HostWorld {
    * every class that a method calls. Throws for an invalid `durableCalls` or timer.
    */
   constructor(classes: Readonly<Record<string, ObjectClass>>, options: TestWorldOptions = {}) {
-    const { durableCalls = "Interleave" } = options;
-    if (!["Hold", "Interleave"].includes(durableCalls)) {
-      throw new Error(
-        `durableCalls is ${JSON.stringify(durableCalls)}: give "Hold" or "Interleave"`,
-      );
-    }
+    const durableCalls = parseDurableCalls(
+      options.durableCalls ?? readDurableCalls(process.cwd()) ?? "Interleave",
+    );
     this.#objectIds = options.objectIds ?? "Exact";
     this.namespace = options.namespace ?? "default";
     this.#methods = new MemoryMethods(classes, { world: this, clock: this.#clock, durableCalls });
