@@ -3363,12 +3363,12 @@ spec:
                             required:
                               - events
                             x-kubernetes-validations:
-                              - rule: has(self.key) != has(self.function)
+                              - rule: has(self.key) != has(self.__function__)
                                 message: set exactly one of key, function
                               - rule: "!has(self.key) || !(self.events.exists(e, e == 'Completed' || e == 'Failed'))"
                                 message: a key has the events Created, Updated, Deleted
                                 fieldPath: .events
-                              - rule: "!has(self.function) || !(self.events.exists(e, e != 'Completed' && e != 'Failed'))"
+                              - rule: "!has(self.__function__) || !(self.events.exists(e, e != 'Completed' && e != 'Failed'))"
                                 message: a function has the events Completed, Failed
                                 fieldPath: .events
                           target:
@@ -3596,6 +3596,71 @@ spec:
                   message: "collection.shardType can only change from Basic to Raft: keep it (Raft also runs with one
                     replica), or copy the objects into a new class"
                   fieldPath: .collection.shardType
+                - rule: (has(self.suspend) && self.suspend) || !has(self.resolvedClass) ||
+                    !has(self.resolvedClass.consistency) || (self.resolvedClass.consistency !=
+                    'Strong' || !has(self.collection) || !has(self.collection.shardType) ||
+                    self.collection.shardType != 'Mst' || !has(self.collection.replicas) ||
+                    self.collection.replicas == 1) || (oldSelf.hasValue() &&
+                    !(!has(oldSelf.value().resolvedClass) ||
+                    !has(oldSelf.value().resolvedClass.consistency) ||
+                    (oldSelf.value().resolvedClass.consistency != 'Strong' ||
+                    !has(oldSelf.value().collection) || !has(oldSelf.value().collection.shardType)
+                    || oldSelf.value().collection.shardType != 'Mst' ||
+                    !has(oldSelf.value().collection.replicas) || oldSelf.value().collection.replicas
+                    == 1)))
+                  message: "resolvedClass.consistency: several Mst replicas cannot answer Strong reads; set
+                    consistency None, or collection.shardType Raft for new data"
+                  fieldPath: .resolvedClass.consistency
+                  optionalOldSelf: true
+                - rule: (has(self.suspend) && self.suspend) || !has(self.collection) ||
+                    !has(self.collection.assignments) || (size(self.collection.assignments) == 0) ||
+                    (oldSelf.hasValue() && !(!has(oldSelf.value().collection) ||
+                    !has(oldSelf.value().collection.assignments) ||
+                    (size(oldSelf.value().collection.assignments) == 0)))
+                  message: "collection.assignments: remove this field. Not supported yet: it chooses among the members
+                    of a group in several environments; within one, the operator places replicas and
+                    moves them when pods come and go"
+                  fieldPath: .collection.assignments
+                  optionalOldSelf: true
+                - rule: (has(self.suspend) && self.suspend) || !has(self.collection) || !has(self.collection.group) ||
+                    !has(self.collection.group.members) || (self.collection.group.members.all(item0,
+                    !has(item0.address) || (false))) || (oldSelf.hasValue() &&
+                    !(!has(oldSelf.value().collection) || !has(oldSelf.value().collection.group) ||
+                    !has(oldSelf.value().collection.group.members) ||
+                    (dyn(oldSelf.value().collection.group).members.all(item0, !has(item0.address) ||
+                    (false)))))
+                  message: "collection.group.members[].address: remove this field. Not supported yet: other clusters
+                    use the peerAddress of its Environment"
+                  fieldPath: .collection.group.members
+                  optionalOldSelf: true
+                - rule: (has(self.suspend) && self.suspend) || !has(self.requirements) ||
+                    !has(self.requirements.locality) || (!has(self.requirements.locality.regions) &&
+                    !has(self.requirements.locality.zones)) || (oldSelf.hasValue() &&
+                    !(!has(oldSelf.value().requirements) ||
+                    !has(oldSelf.value().requirements.locality) ||
+                    (!has(oldSelf.value().requirements.locality.regions) &&
+                    !has(oldSelf.value().requirements.locality.zones))))
+                  message: "requirements.locality: remove this field. Not supported in ClassRuntime: it chooses an
+                    environment, and a ClassRuntime already names its own"
+                  fieldPath: .requirements.locality
+                  optionalOldSelf: true
+                - rule: (has(self.suspend) && self.suspend) || !has(self.resolvedClass) ||
+                    !has(self.resolvedClass.hasTables) || (false) || (oldSelf.hasValue() &&
+                    !(!has(oldSelf.value().resolvedClass) ||
+                    !has(oldSelf.value().resolvedClass.hasTables) || (false)))
+                  message: "resolvedClass.hasTables: remove this field. Not supported in ClassRuntime: the operator
+                    derives it from the class's code"
+                  fieldPath: .resolvedClass.hasTables
+                  optionalOldSelf: true
+                - rule: (has(self.suspend) && self.suspend) || !has(self.resolvedClass) ||
+                    !has(self.resolvedClass.indexes) || (size(self.resolvedClass.indexes) == 0) ||
+                    (oldSelf.hasValue() && !(!has(oldSelf.value().resolvedClass) ||
+                    !has(oldSelf.value().resolvedClass.indexes) ||
+                    (size(oldSelf.value().resolvedClass.indexes) == 0)))
+                  message: "resolvedClass.indexes: remove this field. Not supported in ClassRuntime: the operator
+                    derives them from the class's code"
+                  fieldPath: .resolvedClass.indexes
+                  optionalOldSelf: true
             status:
               description: "Observed state. Conditions: Ready, FunctionsReady, DataReady, FullyReplicated,
                 NfrObserved and NfrMet; with rules also Protected and RulesWarning; ReplicasApart

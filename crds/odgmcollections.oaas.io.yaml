@@ -1091,12 +1091,12 @@ spec:
                             required:
                               - events
                             x-kubernetes-validations:
-                              - rule: has(self.key) != has(self.function)
+                              - rule: has(self.key) != has(self.__function__)
                                 message: set exactly one of key, function
                               - rule: "!has(self.key) || !(self.events.exists(e, e == 'Completed' || e == 'Failed'))"
                                 message: a key has the events Created, Updated, Deleted
                                 fieldPath: .events
-                              - rule: "!has(self.function) || !(self.events.exists(e, e != 'Completed' && e != 'Failed'))"
+                              - rule: "!has(self.__function__) || !(self.events.exists(e, e != 'Completed' && e != 'Failed'))"
                                 message: a function has the events Completed, Failed
                                 fieldPath: .events
                           target:
@@ -1658,6 +1658,27 @@ spec:
                     has(oldSelf.storage.size) ? oldSelf.storage.size : '1Gi')))) >= 0"
                   message: "storage.size cannot shrink: claims only grow (default 1Gi)"
                   fieldPath: .storage.size
+                - rule: (has(self.suspend) && self.suspend) || !has(self.resolvedClass) ||
+                    !has(self.resolvedClass.consistency) || (self.resolvedClass.consistency !=
+                    'Strong' || !has(self.shardType) || self.shardType != 'Mst' ||
+                    !has(self.replicas) || self.replicas == 1) || (oldSelf.hasValue() &&
+                    !(!has(oldSelf.value().resolvedClass) ||
+                    !has(oldSelf.value().resolvedClass.consistency) ||
+                    (oldSelf.value().resolvedClass.consistency != 'Strong' ||
+                    !has(oldSelf.value().shardType) || oldSelf.value().shardType != 'Mst' ||
+                    !has(oldSelf.value().replicas) || oldSelf.value().replicas == 1)))
+                  message: "resolvedClass.consistency: several Mst replicas cannot answer Strong reads; set
+                    consistency None, or shardType Raft for new data"
+                  fieldPath: .resolvedClass.consistency
+                  optionalOldSelf: true
+                - rule: (has(self.suspend) && self.suspend) || !has(self.assignments) || (size(self.assignments) == 0)
+                    || (oldSelf.hasValue() && !(!has(oldSelf.value().assignments) ||
+                    (size(oldSelf.value().assignments) == 0)))
+                  message: "assignments: remove this field. Not supported yet: it chooses among the members of a group
+                    in several environments; within one, the operator places replicas and moves them
+                    when pods come and go"
+                  fieldPath: .assignments
+                  optionalOldSelf: true
             status:
               description: "Observed state. Conditions: Ready, DataReady, FullyReplicated, Rebalancing and
                 Protected; ReplicasApart with several replicas; Converting and RetainedData while

@@ -1033,12 +1033,12 @@ spec:
                               required:
                                 - events
                               x-kubernetes-validations:
-                                - rule: has(self.key) != has(self.function)
+                                - rule: has(self.key) != has(self.__function__)
                                   message: set exactly one of key, function
                                 - rule: "!has(self.key) || !(self.events.exists(e, e == 'Completed' || e == 'Failed'))"
                                   message: a key has the events Created, Updated, Deleted
                                   fieldPath: .events
-                                - rule: "!has(self.function) || !(self.events.exists(e, e != 'Completed' && e != 'Failed'))"
+                                - rule: "!has(self.__function__) || !(self.events.exists(e, e != 'Completed' && e != 'Failed'))"
                                   message: a function has the events Completed, Failed
                                   fieldPath: .events
                             target:
@@ -1669,6 +1669,17 @@ spec:
                   enum:
                     - Hold
                     - Interleave
+                edition:
+                  description: "Edition 2 changes no behaviour, but makes the API server demand the risky choices:
+                    durableCalls, a deployment with replicas or an availability for each class with
+                    code, shardType unless replicas is 1, objectIds of deployed classes without
+                    code, and concurrency of writing bindings. It also refuses sizes and memory
+                    below 1Mi, and requests above limits. To raise a running package, write down the
+                    values in effect. Default 1."
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 2
                 functions:
                   description: The functions.
                   type: array
@@ -3837,6 +3848,517 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 64
+              x-kubernetes-validations:
+                - rule: "!(has(self.edition) && self.edition >= 2) || (has(self.durableCalls)) || (oldSelf.hasValue()
+                    && !(!(has(oldSelf.value().edition) && oldSelf.value().edition >= 2) ||
+                    (has(oldSelf.value().durableCalls))))"
+                  message: "durableCalls: edition 2 needs it; set Hold, or Interleave (the default) if other calls may
+                    change an object between the attempts of a durable call"
+                  optionalOldSelf: true
+                - rule: "!(has(self.edition) && self.edition >= 2) || !has(self.classes) || (self.classes.all(c,
+                    (!has(c.code) || (has(self.deployments) && self.deployments.exists(d, d.class ==
+                    c.name && (has(d.replicas) || (has(d.requirements) &&
+                    has(d.requirements.availability)))))))) || (oldSelf.hasValue() &&
+                    !(!(has(oldSelf.value().edition) && oldSelf.value().edition >= 2) ||
+                    !has(oldSelf.value().classes) || (oldSelf.value().classes.all(c, (!has(c.code)
+                    || (has(oldSelf.value().deployments) && oldSelf.value().deployments.exists(d,
+                    d.class == c.name && (has(d.replicas) || (has(d.requirements) &&
+                    has(d.requirements.availability))))))))))"
+                  message: "classes[]: edition 2 needs an entry in deployments for a class with code; give it replicas
+                    (1 keeps a single copy of the data) or requirements.availability"
+                  messageExpression: "self.classes.map(c, !((!has(c.code) || (has(self.deployments) &&
+                    self.deployments.exists(d, d.class == c.name && (has(d.replicas) ||
+                    (has(d.requirements) && has(d.requirements.availability))))))), 'classes[' +
+                    c.name + ']: edition 2 needs an entry in deployments for a class with code; give
+                    it replicas (1 keeps a single copy of the data) or
+                    requirements.availability')[0]"
+                  fieldPath: .classes
+                  optionalOldSelf: true
+                - rule: "!(has(self.edition) && self.edition >= 2) || !has(self.deployments) ||
+                    (self.deployments.all(d, (has(d.shardType) || (has(d.replicas) && d.replicas ==
+                    1)))) || (oldSelf.hasValue() && !(!(has(oldSelf.value().edition) &&
+                    oldSelf.value().edition >= 2) || !has(oldSelf.value().deployments) ||
+                    (oldSelf.value().deployments.all(d, (has(d.shardType) || (has(d.replicas) &&
+                    d.replicas == 1))))))"
+                  message: "deployments[]: edition 2 needs shardType unless replicas is 1; set Raft, or Mst for
+                    replicas that merge, which is final; status.deployments shows the type of
+                    existing data"
+                  messageExpression: "self.deployments.map(d, !((has(d.shardType) || (has(d.replicas) && d.replicas ==
+                    1))), 'deployments[' + d.name + ']: edition 2 needs shardType unless replicas is
+                    1; set Raft, or Mst for replicas that merge, which is final; status.deployments
+                    shows the type of existing data')[0]"
+                  fieldPath: .deployments
+                  optionalOldSelf: true
+                - rule: "!(has(self.edition) && self.edition >= 2) || !has(self.classes) || (self.classes.all(c,
+                    (has(c.code) || has(c.objectIds) || !has(self.deployments) ||
+                    !self.deployments.exists(d, d.class == c.name)))) || (oldSelf.hasValue() &&
+                    !(!(has(oldSelf.value().edition) && oldSelf.value().edition >= 2) ||
+                    !has(oldSelf.value().classes) || (oldSelf.value().classes.all(c, (has(c.code) ||
+                    has(c.objectIds) || !has(oldSelf.value().deployments) ||
+                    !oldSelf.value().deployments.exists(d, d.class == c.name))))))"
+                  message: "classes[]: edition 2 needs objectIds for a deployed class without code; set Exact, or
+                    Folded (the default) if ids that differ only in case name one object, as in its
+                    existing data"
+                  messageExpression: "self.classes.map(c, !((has(c.code) || has(c.objectIds) || !has(self.deployments)
+                    || !self.deployments.exists(d, d.class == c.name))), 'classes[' + c.name + ']:
+                    edition 2 needs objectIds for a deployed class without code; set Exact, or
+                    Folded (the default) if ids that differ only in case name one object, as in its
+                    existing data')[0]"
+                  fieldPath: .classes
+                  optionalOldSelf: true
+                - rule: "!(has(self.edition) && self.edition >= 2) || !has(self.classes) || (self.classes.all(c,
+                    !has(c.functions) || (c.functions.all(b, (has(b.concurrency) ||
+                    (has(b.stateless) && b.stateless) || (has(b.immutable) && b.immutable) ||
+                    (has(c.code) && !has(b.__function__))))))) || (oldSelf.hasValue() &&
+                    !(!(has(oldSelf.value().edition) && oldSelf.value().edition >= 2) ||
+                    !has(oldSelf.value().classes) || (oldSelf.value().classes.all(c,
+                    !has(c.functions) || (c.functions.all(b, (has(b.concurrency) ||
+                    (has(b.stateless) && b.stateless) || (has(b.immutable) && b.immutable) ||
+                    (has(c.code) && !has(b.__function__)))))))))"
+                  message: "classes[].functions[]: edition 2 needs concurrency; set Exclusive, or Shared (the default)
+                    if calls on one object may overlap, or mark this binding as stateless or
+                    immutable"
+                  messageExpression: "self.classes.map(c, !(!has(c.functions) || (c.functions.all(b,
+                    (has(b.concurrency) || (has(b.stateless) && b.stateless) || (has(b.immutable) &&
+                    b.immutable) || (has(c.code) && !has(b.__function__)))))), c.functions.map(b,
+                    !((has(b.concurrency) || (has(b.stateless) && b.stateless) || (has(b.immutable)
+                    && b.immutable) || (has(c.code) && !has(b.__function__)))), 'classes[' + c.name
+                    + '].functions[' + b.name + ']: edition 2 needs concurrency; set Exclusive, or
+                    Shared (the default) if calls on one object may overlap, or mark this binding as
+                    stateless or immutable')[0])[0]"
+                  fieldPath: .classes
+                  optionalOldSelf: true
+                - rule: "!(has(self.edition) && self.edition >= 2) || !has(self.classes) || (self.classes.all(item0,
+                    !has(item0.storage) || !has(item0.storage.size) || (!quantity(string({'q':
+                    item0.storage.size}.q)).isLessThan(quantity('1Mi'))))) || (oldSelf.hasValue() &&
+                    !(!(has(oldSelf.value().edition) && oldSelf.value().edition >= 2) ||
+                    !has(oldSelf.value().classes) || (oldSelf.value().classes.all(item0,
+                    !has(item0.storage) || !has(item0.storage.size) || (!quantity(string({'q':
+                    item0.storage.size}.q)).isLessThan(quantity('1Mi')))))))"
+                  message: "classes[].storage.size: must be at least 1Mi; write the unit Mi or Gi, because 512 means
+                    bytes and 512m means thousandths of a byte"
+                  messageExpression: "self.classes.map(item0, !(!has(item0.storage) || !has(item0.storage.size) ||
+                    (!quantity(string({'q': item0.storage.size}.q)).isLessThan(quantity('1Mi')))),
+                    'classes[' + item0.name + '].storage.size: must be at least 1Mi; write the unit
+                    Mi or Gi, because 512 means bytes and 512m means thousandths of a byte')[0]"
+                  fieldPath: .classes
+                  optionalOldSelf: true
+                - rule: "!(has(self.edition) && self.edition >= 2) || !has(self.classes) || (self.classes.all(item0,
+                    !has(item0.code) || !has(item0.code.resources) ||
+                    !has(item0.code.resources.requests) || !('memory' in
+                    item0.code.resources.requests) || (!quantity(string({'q':
+                    item0.code.resources.requests['memory']}.q)).isLessThan(quantity('1Mi'))))) ||
+                    (oldSelf.hasValue() && !(!(has(oldSelf.value().edition) &&
+                    oldSelf.value().edition >= 2) || !has(oldSelf.value().classes) ||
+                    (oldSelf.value().classes.all(item0, !has(item0.code) ||
+                    !has(item0.code.resources) || !has(item0.code.resources.requests) || !('memory'
+                    in item0.code.resources.requests) || (!quantity(string({'q':
+                    item0.code.resources.requests['memory']}.q)).isLessThan(quantity('1Mi')))))))"
+                  message: "classes[].code.resources.requests.memory: must be at least 1Mi; write the unit Mi or Gi,
+                    because 512 means bytes and 512m means thousandths of a byte"
+                  messageExpression: "self.classes.map(item0, !(!has(item0.code) || !has(item0.code.resources) ||
+                    !has(item0.code.resources.requests) || !('memory' in
+                    item0.code.resources.requests) || (!quantity(string({'q':
+                    item0.code.resources.requests['memory']}.q)).isLessThan(quantity('1Mi')))),
+                    'classes[' + item0.name + '].code.resources.requests.memory: must be at least
+                    1Mi; write the unit Mi or Gi, because 512 means bytes and 512m means thousandths
+                    of a byte')[0]"
+                  fieldPath: .classes
+                  optionalOldSelf: true
+                - rule: "!(has(self.edition) && self.edition >= 2) || !has(self.classes) || (self.classes.all(item0,
+                    !has(item0.code) || !has(item0.code.resources) ||
+                    !has(item0.code.resources.limits) || !('memory' in item0.code.resources.limits)
+                    || (!quantity(string({'q':
+                    item0.code.resources.limits['memory']}.q)).isLessThan(quantity('1Mi'))))) ||
+                    (oldSelf.hasValue() && !(!(has(oldSelf.value().edition) &&
+                    oldSelf.value().edition >= 2) || !has(oldSelf.value().classes) ||
+                    (oldSelf.value().classes.all(item0, !has(item0.code) ||
+                    !has(item0.code.resources) || !has(item0.code.resources.limits) || !('memory' in
+                    item0.code.resources.limits) || (!quantity(string({'q':
+                    item0.code.resources.limits['memory']}.q)).isLessThan(quantity('1Mi')))))))"
+                  message: "classes[].code.resources.limits.memory: must be at least 1Mi; write the unit Mi or Gi,
+                    because 512 means bytes and 512m means thousandths of a byte"
+                  messageExpression: "self.classes.map(item0, !(!has(item0.code) || !has(item0.code.resources) ||
+                    !has(item0.code.resources.limits) || !('memory' in item0.code.resources.limits)
+                    || (!quantity(string({'q':
+                    item0.code.resources.limits['memory']}.q)).isLessThan(quantity('1Mi')))),
+                    'classes[' + item0.name + '].code.resources.limits.memory: must be at least 1Mi;
+                    write the unit Mi or Gi, because 512 means bytes and 512m means thousandths of a
+                    byte')[0]"
+                  fieldPath: .classes
+                  optionalOldSelf: true
+                - rule: "!(has(self.edition) && self.edition >= 2) || !has(self.functions) ||
+                    (self.functions.all(item0, !has(item0.provision) ||
+                    !has(item0.provision.deployment) || !has(item0.provision.deployment.resources)
+                    || !has(item0.provision.deployment.resources.requests) || !('memory' in
+                    item0.provision.deployment.resources.requests) || (!quantity(string({'q':
+                    item0.provision.deployment.resources.requests['memory']}.q)).isLessThan(quantit\
+                    y('1Mi'))))) || (oldSelf.hasValue() && !(!(has(oldSelf.value().edition) &&
+                    oldSelf.value().edition >= 2) || !has(oldSelf.value().functions) ||
+                    (oldSelf.value().functions.all(item0, !has(item0.provision) ||
+                    !has(item0.provision.deployment) || !has(item0.provision.deployment.resources)
+                    || !has(item0.provision.deployment.resources.requests) || !('memory' in
+                    item0.provision.deployment.resources.requests) || (!quantity(string({'q':
+                    item0.provision.deployment.resources.requests['memory']}.q)).isLessThan(quantit\
+                    y('1Mi')))))))"
+                  message: "functions[].provision.deployment.resources.requests.memory: must be at least 1Mi; write
+                    the unit Mi or Gi, because 512 means bytes and 512m means thousandths of a byte"
+                  messageExpression: "self.functions.map(item0, !(!has(item0.provision) ||
+                    !has(item0.provision.deployment) || !has(item0.provision.deployment.resources)
+                    || !has(item0.provision.deployment.resources.requests) || !('memory' in
+                    item0.provision.deployment.resources.requests) || (!quantity(string({'q':
+                    item0.provision.deployment.resources.requests['memory']}.q)).isLessThan(quantit\
+                    y('1Mi')))), 'functions[' + item0.name +
+                    '].provision.deployment.resources.requests.memory: must be at least 1Mi; write
+                    the unit Mi or Gi, because 512 means bytes and 512m means thousandths of a
+                    byte')[0]"
+                  fieldPath: .functions
+                  optionalOldSelf: true
+                - rule: "!(has(self.edition) && self.edition >= 2) || !has(self.functions) ||
+                    (self.functions.all(item0, !has(item0.provision) ||
+                    !has(item0.provision.deployment) || !has(item0.provision.deployment.resources)
+                    || !has(item0.provision.deployment.resources.limits) || !('memory' in
+                    item0.provision.deployment.resources.limits) || (!quantity(string({'q':
+                    item0.provision.deployment.resources.limits['memory']}.q)).isLessThan(quantity(\
+                    '1Mi'))))) || (oldSelf.hasValue() && !(!(has(oldSelf.value().edition) &&
+                    oldSelf.value().edition >= 2) || !has(oldSelf.value().functions) ||
+                    (oldSelf.value().functions.all(item0, !has(item0.provision) ||
+                    !has(item0.provision.deployment) || !has(item0.provision.deployment.resources)
+                    || !has(item0.provision.deployment.resources.limits) || !('memory' in
+                    item0.provision.deployment.resources.limits) || (!quantity(string({'q':
+                    item0.provision.deployment.resources.limits['memory']}.q)).isLessThan(quantity(\
+                    '1Mi')))))))"
+                  message: "functions[].provision.deployment.resources.limits.memory: must be at least 1Mi; write the
+                    unit Mi or Gi, because 512 means bytes and 512m means thousandths of a byte"
+                  messageExpression: "self.functions.map(item0, !(!has(item0.provision) ||
+                    !has(item0.provision.deployment) || !has(item0.provision.deployment.resources)
+                    || !has(item0.provision.deployment.resources.limits) || !('memory' in
+                    item0.provision.deployment.resources.limits) || (!quantity(string({'q':
+                    item0.provision.deployment.resources.limits['memory']}.q)).isLessThan(quantity(\
+                    '1Mi')))), 'functions[' + item0.name +
+                    '].provision.deployment.resources.limits.memory: must be at least 1Mi; write the
+                    unit Mi or Gi, because 512 means bytes and 512m means thousandths of a
+                    byte')[0]"
+                  fieldPath: .functions
+                  optionalOldSelf: true
+                - rule: "!(has(self.edition) && self.edition >= 2) || !has(self.functions) ||
+                    (self.functions.all(item0, !has(item0.provision) ||
+                    !has(item0.provision.knative) || !has(item0.provision.knative.resources) ||
+                    !has(item0.provision.knative.resources.requests) || !('memory' in
+                    item0.provision.knative.resources.requests) || (!quantity(string({'q':
+                    item0.provision.knative.resources.requests['memory']}.q)).isLessThan(quantity('\
+                    1Mi'))))) || (oldSelf.hasValue() && !(!(has(oldSelf.value().edition) &&
+                    oldSelf.value().edition >= 2) || !has(oldSelf.value().functions) ||
+                    (oldSelf.value().functions.all(item0, !has(item0.provision) ||
+                    !has(item0.provision.knative) || !has(item0.provision.knative.resources) ||
+                    !has(item0.provision.knative.resources.requests) || !('memory' in
+                    item0.provision.knative.resources.requests) || (!quantity(string({'q':
+                    item0.provision.knative.resources.requests['memory']}.q)).isLessThan(quantity('\
+                    1Mi')))))))"
+                  message: "functions[].provision.knative.resources.requests.memory: must be at least 1Mi; write the
+                    unit Mi or Gi, because 512 means bytes and 512m means thousandths of a byte"
+                  messageExpression: "self.functions.map(item0, !(!has(item0.provision) ||
+                    !has(item0.provision.knative) || !has(item0.provision.knative.resources) ||
+                    !has(item0.provision.knative.resources.requests) || !('memory' in
+                    item0.provision.knative.resources.requests) || (!quantity(string({'q':
+                    item0.provision.knative.resources.requests['memory']}.q)).isLessThan(quantity('\
+                    1Mi')))), 'functions[' + item0.name +
+                    '].provision.knative.resources.requests.memory: must be at least 1Mi; write the
+                    unit Mi or Gi, because 512 means bytes and 512m means thousandths of a
+                    byte')[0]"
+                  fieldPath: .functions
+                  optionalOldSelf: true
+                - rule: "!(has(self.edition) && self.edition >= 2) || !has(self.functions) ||
+                    (self.functions.all(item0, !has(item0.provision) ||
+                    !has(item0.provision.knative) || !has(item0.provision.knative.resources) ||
+                    !has(item0.provision.knative.resources.limits) || !('memory' in
+                    item0.provision.knative.resources.limits) || (!quantity(string({'q':
+                    item0.provision.knative.resources.limits['memory']}.q)).isLessThan(quantity('1M\
+                    i'))))) || (oldSelf.hasValue() && !(!(has(oldSelf.value().edition) &&
+                    oldSelf.value().edition >= 2) || !has(oldSelf.value().functions) ||
+                    (oldSelf.value().functions.all(item0, !has(item0.provision) ||
+                    !has(item0.provision.knative) || !has(item0.provision.knative.resources) ||
+                    !has(item0.provision.knative.resources.limits) || !('memory' in
+                    item0.provision.knative.resources.limits) || (!quantity(string({'q':
+                    item0.provision.knative.resources.limits['memory']}.q)).isLessThan(quantity('1M\
+                    i')))))))"
+                  message: "functions[].provision.knative.resources.limits.memory: must be at least 1Mi; write the
+                    unit Mi or Gi, because 512 means bytes and 512m means thousandths of a byte"
+                  messageExpression: "self.functions.map(item0, !(!has(item0.provision) ||
+                    !has(item0.provision.knative) || !has(item0.provision.knative.resources) ||
+                    !has(item0.provision.knative.resources.limits) || !('memory' in
+                    item0.provision.knative.resources.limits) || (!quantity(string({'q':
+                    item0.provision.knative.resources.limits['memory']}.q)).isLessThan(quantity('1M\
+                    i')))), 'functions[' + item0.name +
+                    '].provision.knative.resources.limits.memory: must be at least 1Mi; write the
+                    unit Mi or Gi, because 512 means bytes and 512m means thousandths of a
+                    byte')[0]"
+                  fieldPath: .functions
+                  optionalOldSelf: true
+                - rule: "!(has(self.edition) && self.edition >= 2) || !has(self.deployments) ||
+                    (self.deployments.all(item0, !has(item0.dataResources) ||
+                    !has(item0.dataResources.requests) || !('memory' in
+                    item0.dataResources.requests) || (!quantity(string({'q':
+                    item0.dataResources.requests['memory']}.q)).isLessThan(quantity('1Mi'))))) ||
+                    (oldSelf.hasValue() && !(!(has(oldSelf.value().edition) &&
+                    oldSelf.value().edition >= 2) || !has(oldSelf.value().deployments) ||
+                    (oldSelf.value().deployments.all(item0, !has(item0.dataResources) ||
+                    !has(item0.dataResources.requests) || !('memory' in
+                    item0.dataResources.requests) || (!quantity(string({'q':
+                    item0.dataResources.requests['memory']}.q)).isLessThan(quantity('1Mi')))))))"
+                  message: "deployments[].dataResources.requests.memory: must be at least 1Mi; write the unit Mi or
+                    Gi, because 512 means bytes and 512m means thousandths of a byte"
+                  messageExpression: "self.deployments.map(item0, !(!has(item0.dataResources) ||
+                    !has(item0.dataResources.requests) || !('memory' in
+                    item0.dataResources.requests) || (!quantity(string({'q':
+                    item0.dataResources.requests['memory']}.q)).isLessThan(quantity('1Mi')))),
+                    'deployments[' + item0.name + '].dataResources.requests.memory: must be at least
+                    1Mi; write the unit Mi or Gi, because 512 means bytes and 512m means thousandths
+                    of a byte')[0]"
+                  fieldPath: .deployments
+                  optionalOldSelf: true
+                - rule: "!(has(self.edition) && self.edition >= 2) || !has(self.deployments) ||
+                    (self.deployments.all(item0, !has(item0.dataResources) ||
+                    !has(item0.dataResources.limits) || !('memory' in item0.dataResources.limits) ||
+                    (!quantity(string({'q':
+                    item0.dataResources.limits['memory']}.q)).isLessThan(quantity('1Mi'))))) ||
+                    (oldSelf.hasValue() && !(!(has(oldSelf.value().edition) &&
+                    oldSelf.value().edition >= 2) || !has(oldSelf.value().deployments) ||
+                    (oldSelf.value().deployments.all(item0, !has(item0.dataResources) ||
+                    !has(item0.dataResources.limits) || !('memory' in item0.dataResources.limits) ||
+                    (!quantity(string({'q':
+                    item0.dataResources.limits['memory']}.q)).isLessThan(quantity('1Mi')))))))"
+                  message: "deployments[].dataResources.limits.memory: must be at least 1Mi; write the unit Mi or Gi,
+                    because 512 means bytes and 512m means thousandths of a byte"
+                  messageExpression: "self.deployments.map(item0, !(!has(item0.dataResources) ||
+                    !has(item0.dataResources.limits) || !('memory' in item0.dataResources.limits) ||
+                    (!quantity(string({'q':
+                    item0.dataResources.limits['memory']}.q)).isLessThan(quantity('1Mi')))),
+                    'deployments[' + item0.name + '].dataResources.limits.memory: must be at least
+                    1Mi; write the unit Mi or Gi, because 512 means bytes and 512m means thousandths
+                    of a byte')[0]"
+                  fieldPath: .deployments
+                  optionalOldSelf: true
+                - rule: "!(has(self.edition) && self.edition >= 2) || !has(self.classes) || (self.classes.all(item0,
+                    !has(item0.code) || !has(item0.code.resources) ||
+                    (!has(item0.code.resources.requests) || !has(item0.code.resources.limits) ||
+                    item0.code.resources.requests.all(k, !(k in item0.code.resources.limits) ||
+                    !quantity(string({'q': item0.code.resources.requests[k]}.q)).isGreaterThan(
+                    quantity(string({'q': item0.code.resources.limits[k]}.q))))))) ||
+                    (oldSelf.hasValue() && !(!(has(oldSelf.value().edition) &&
+                    oldSelf.value().edition >= 2) || !has(oldSelf.value().classes) ||
+                    (oldSelf.value().classes.all(item0, !has(item0.code) ||
+                    !has(item0.code.resources) || (!has(item0.code.resources.requests) ||
+                    !has(item0.code.resources.limits) || item0.code.resources.requests.all(k, !(k in
+                    item0.code.resources.limits) || !quantity(string({'q':
+                    item0.code.resources.requests[k]}.q)).isGreaterThan( quantity(string({'q':
+                    item0.code.resources.limits[k]}.q)))))))))"
+                  message: "classes[].code.resources: a value in requests is more than its limit; lower it, or raise
+                    the limit"
+                  messageExpression: "self.classes.map(item0, !(!has(item0.code) || !has(item0.code.resources) ||
+                    (!has(item0.code.resources.requests) || !has(item0.code.resources.limits) ||
+                    item0.code.resources.requests.all(k, !(k in item0.code.resources.limits) ||
+                    !quantity(string({'q': item0.code.resources.requests[k]}.q)).isGreaterThan(
+                    quantity(string({'q': item0.code.resources.limits[k]}.q)))))), 'classes[' +
+                    item0.name + '].code.resources: a value in requests is more than its limit;
+                    lower it, or raise the limit')[0]"
+                  fieldPath: .classes
+                  optionalOldSelf: true
+                - rule: "!(has(self.edition) && self.edition >= 2) || !has(self.functions) ||
+                    (self.functions.all(item0, !has(item0.provision) ||
+                    !has(item0.provision.deployment) || !has(item0.provision.deployment.resources)
+                    || (!has(item0.provision.deployment.resources.requests) ||
+                    !has(item0.provision.deployment.resources.limits) ||
+                    item0.provision.deployment.resources.requests.all(k, !(k in
+                    item0.provision.deployment.resources.limits) || !quantity(string({'q':
+                    item0.provision.deployment.resources.requests[k]}.q)).isGreaterThan(
+                    quantity(string({'q': item0.provision.deployment.resources.limits[k]}.q)))))))
+                    || (oldSelf.hasValue() && !(!(has(oldSelf.value().edition) &&
+                    oldSelf.value().edition >= 2) || !has(oldSelf.value().functions) ||
+                    (oldSelf.value().functions.all(item0, !has(item0.provision) ||
+                    !has(item0.provision.deployment) || !has(item0.provision.deployment.resources)
+                    || (!has(item0.provision.deployment.resources.requests) ||
+                    !has(item0.provision.deployment.resources.limits) ||
+                    item0.provision.deployment.resources.requests.all(k, !(k in
+                    item0.provision.deployment.resources.limits) || !quantity(string({'q':
+                    item0.provision.deployment.resources.requests[k]}.q)).isGreaterThan(
+                    quantity(string({'q':
+                    item0.provision.deployment.resources.limits[k]}.q)))))))))"
+                  message: "functions[].provision.deployment.resources: a value in requests is more than its limit;
+                    lower it, or raise the limit"
+                  messageExpression: "self.functions.map(item0, !(!has(item0.provision) ||
+                    !has(item0.provision.deployment) || !has(item0.provision.deployment.resources)
+                    || (!has(item0.provision.deployment.resources.requests) ||
+                    !has(item0.provision.deployment.resources.limits) ||
+                    item0.provision.deployment.resources.requests.all(k, !(k in
+                    item0.provision.deployment.resources.limits) || !quantity(string({'q':
+                    item0.provision.deployment.resources.requests[k]}.q)).isGreaterThan(
+                    quantity(string({'q': item0.provision.deployment.resources.limits[k]}.q)))))),
+                    'functions[' + item0.name + '].provision.deployment.resources: a value in
+                    requests is more than its limit; lower it, or raise the limit')[0]"
+                  fieldPath: .functions
+                  optionalOldSelf: true
+                - rule: "!(has(self.edition) && self.edition >= 2) || !has(self.functions) ||
+                    (self.functions.all(item0, !has(item0.provision) ||
+                    !has(item0.provision.knative) || !has(item0.provision.knative.resources) ||
+                    (!has(item0.provision.knative.resources.requests) ||
+                    !has(item0.provision.knative.resources.limits) ||
+                    item0.provision.knative.resources.requests.all(k, !(k in
+                    item0.provision.knative.resources.limits) || !quantity(string({'q':
+                    item0.provision.knative.resources.requests[k]}.q)).isGreaterThan(
+                    quantity(string({'q': item0.provision.knative.resources.limits[k]}.q))))))) ||
+                    (oldSelf.hasValue() && !(!(has(oldSelf.value().edition) &&
+                    oldSelf.value().edition >= 2) || !has(oldSelf.value().functions) ||
+                    (oldSelf.value().functions.all(item0, !has(item0.provision) ||
+                    !has(item0.provision.knative) || !has(item0.provision.knative.resources) ||
+                    (!has(item0.provision.knative.resources.requests) ||
+                    !has(item0.provision.knative.resources.limits) ||
+                    item0.provision.knative.resources.requests.all(k, !(k in
+                    item0.provision.knative.resources.limits) || !quantity(string({'q':
+                    item0.provision.knative.resources.requests[k]}.q)).isGreaterThan(
+                    quantity(string({'q': item0.provision.knative.resources.limits[k]}.q)))))))))"
+                  message: "functions[].provision.knative.resources: a value in requests is more than its limit; lower
+                    it, or raise the limit"
+                  messageExpression: "self.functions.map(item0, !(!has(item0.provision) ||
+                    !has(item0.provision.knative) || !has(item0.provision.knative.resources) ||
+                    (!has(item0.provision.knative.resources.requests) ||
+                    !has(item0.provision.knative.resources.limits) ||
+                    item0.provision.knative.resources.requests.all(k, !(k in
+                    item0.provision.knative.resources.limits) || !quantity(string({'q':
+                    item0.provision.knative.resources.requests[k]}.q)).isGreaterThan(
+                    quantity(string({'q': item0.provision.knative.resources.limits[k]}.q)))))),
+                    'functions[' + item0.name + '].provision.knative.resources: a value in requests
+                    is more than its limit; lower it, or raise the limit')[0]"
+                  fieldPath: .functions
+                  optionalOldSelf: true
+                - rule: (has(self.suspend) && self.suspend) || !has(self.deployments) || (self.deployments.all(d,
+                    !has(d.class) || (d.class.contains('.') || (has(self.classes) &&
+                    self.classes.exists(c, c.name == d.class))))) || (oldSelf.hasValue() &&
+                    !(!has(oldSelf.value().deployments) || (oldSelf.value().deployments.all(d,
+                    !has(d.class) || (d.class.contains('.') || (has(oldSelf.value().classes) &&
+                    oldSelf.value().classes.exists(c, c.name == d.class)))))))
+                  message: "deployments[].class: there is no such class in spec.classes; correct the name, or write
+                    package.Class for a class of a dependency"
+                  messageExpression: "self.deployments.map(d, !(!has(d.class) || (d.class.contains('.') ||
+                    (has(self.classes) && self.classes.exists(c, c.name == d.class)))),
+                    'deployments[' + d.name + '].class: there is no such class in spec.classes;
+                    correct the name, or write package.Class for a class of a dependency')[0]"
+                  fieldPath: .deployments
+                  optionalOldSelf: true
+                - rule: "(has(self.suspend) && self.suspend) || !has(self.deployments) || (self.deployments.all(d,
+                    !has(d.replicas) || (d.replicas % 2 == 1 || (has(d.shardType) ? d.shardType !=
+                    'Raft' : !has(self.classes) || !self.classes.exists(c, c.name == d.class &&
+                    (has(c.consistency) ? c.consistency in ['Strong', 'ReadYourWrites'] :
+                    has(c.code) && !has(c.parents))))))) || (oldSelf.hasValue() &&
+                    !(!has(oldSelf.value().deployments) || (oldSelf.value().deployments.all(d,
+                    !has(d.replicas) || (d.replicas % 2 == 1 || (has(d.shardType) ? d.shardType !=
+                    'Raft' : !has(oldSelf.value().classes) || !oldSelf.value().classes.exists(c,
+                    c.name == d.class && (has(c.consistency) ? c.consistency in ['Strong',
+                    'ReadYourWrites'] : has(c.code) && !has(c.parents)))))))))"
+                  message: "deployments[].replicas: Raft needs an odd count of replicas, such as 1, 3 or 5; it also
+                    serves classes with code or with consistency Strong or ReadYourWrites"
+                  messageExpression: "self.deployments.map(d, !(!has(d.replicas) || (d.replicas % 2 == 1 ||
+                    (has(d.shardType) ? d.shardType != 'Raft' : !has(self.classes) ||
+                    !self.classes.exists(c, c.name == d.class && (has(c.consistency) ? c.consistency
+                    in ['Strong', 'ReadYourWrites'] : has(c.code) && !has(c.parents)))))),
+                    'deployments[' + d.name + '].replicas: Raft needs an odd count of replicas, such
+                    as 1, 3 or 5; it also serves classes with code or with consistency Strong or
+                    ReadYourWrites')[0]"
+                  fieldPath: .deployments
+                  optionalOldSelf: true
+                - rule: "(has(self.suspend) && self.suspend) || !has(self.deployments) || (self.deployments.all(d,
+                    !has(d.shardType) || (d.shardType != 'Mst' || !has(self.classes) ||
+                    !self.classes.exists(c, c.name == d.class && (has(c.consistency) ? c.consistency
+                    in ['Strong', 'ReadYourWrites'] : has(c.code) && !has(c.parents)))))) ||
+                    (oldSelf.hasValue() && !(!has(oldSelf.value().deployments) ||
+                    (oldSelf.value().deployments.all(d, !has(d.shardType) || (d.shardType != 'Mst'
+                    || !has(oldSelf.value().classes) || !oldSelf.value().classes.exists(c, c.name ==
+                    d.class && (has(c.consistency) ? c.consistency in ['Strong', 'ReadYourWrites'] :
+                    has(c.code) && !has(c.parents))))))))"
+                  message: "deployments[].shardType: Mst cannot give consistency Strong or ReadYourWrites, the default
+                    of a class with code; use Raft, or set consistency None on the class"
+                  messageExpression: "self.deployments.map(d, !(!has(d.shardType) || (d.shardType != 'Mst' ||
+                    !has(self.classes) || !self.classes.exists(c, c.name == d.class &&
+                    (has(c.consistency) ? c.consistency in ['Strong', 'ReadYourWrites'] :
+                    has(c.code) && !has(c.parents))))), 'deployments[' + d.name + '].shardType: Mst
+                    cannot give consistency Strong or ReadYourWrites, the default of a class with
+                    code; use Raft, or set consistency None on the class')[0]"
+                  fieldPath: .deployments
+                  optionalOldSelf: true
+                - rule: "(has(self.suspend) && self.suspend) || !has(self.deployments) || (self.deployments.all(item0,
+                    !has(item0.dataResources) || (!has(item0.dataResources.requests) ||
+                    !has(item0.dataResources.limits) || item0.dataResources.requests.all(k, !(k in
+                    item0.dataResources.limits) || !isQuantity(string({'q':
+                    item0.dataResources.requests[k]}.q)) || !isQuantity(string({'q':
+                    item0.dataResources.limits[k]}.q)) || !quantity(string({'q':
+                    item0.dataResources.requests[k]}.q)).isGreaterThan( quantity(string({'q':
+                    item0.dataResources.limits[k]}.q))))))) || (oldSelf.hasValue() &&
+                    !(!has(oldSelf.value().deployments) || (oldSelf.value().deployments.all(item0,
+                    !has(item0.dataResources) || (!has(item0.dataResources.requests) ||
+                    !has(item0.dataResources.limits) || item0.dataResources.requests.all(k, !(k in
+                    item0.dataResources.limits) || !isQuantity(string({'q':
+                    item0.dataResources.requests[k]}.q)) || !isQuantity(string({'q':
+                    item0.dataResources.limits[k]}.q)) || !quantity(string({'q':
+                    item0.dataResources.requests[k]}.q)).isGreaterThan( quantity(string({'q':
+                    item0.dataResources.limits[k]}.q)))))))))"
+                  message: "deployments[].dataResources: a value in requests is more than its limit; lower it, or
+                    raise the limit"
+                  messageExpression: "self.deployments.map(item0, !(!has(item0.dataResources) ||
+                    (!has(item0.dataResources.requests) || !has(item0.dataResources.limits) ||
+                    item0.dataResources.requests.all(k, !(k in item0.dataResources.limits) ||
+                    !isQuantity(string({'q': item0.dataResources.requests[k]}.q)) ||
+                    !isQuantity(string({'q': item0.dataResources.limits[k]}.q)) ||
+                    !quantity(string({'q': item0.dataResources.requests[k]}.q)).isGreaterThan(
+                    quantity(string({'q': item0.dataResources.limits[k]}.q)))))), 'deployments[' +
+                    item0.name + '].dataResources: a value in requests is more than its limit; lower
+                    it, or raise the limit')[0]"
+                  fieldPath: .deployments
+                  optionalOldSelf: true
+                - rule: (has(self.suspend) && self.suspend) || !has(self.deployments) || (self.deployments.all(item0,
+                    !has(item0.assignments) || (item0.assignments.all(item1, !has(item1.shardIds) ||
+                    (size(item1.shardIds) == 0))))) || (oldSelf.hasValue() &&
+                    !(!has(oldSelf.value().deployments) || (oldSelf.value().deployments.all(item0,
+                    !has(item0.assignments) || (item0.assignments.all(item1, !has(item1.shardIds) ||
+                    (size(item1.shardIds) == 0)))))))
+                  message: "deployments[].assignments[].shardIds: remove this field. Not supported yet: the operator
+                    numbers the shards of all sites itself"
+                  messageExpression: "self.deployments.map(item0, !(!has(item0.assignments) ||
+                    (item0.assignments.all(item1, !has(item1.shardIds) || (size(item1.shardIds) ==
+                    0)))), 'deployments[' + item0.name + '].assignments[].shardIds: remove this
+                    field. Not supported yet: the operator numbers the shards of all sites
+                    itself')[0]"
+                  fieldPath: .deployments
+                  optionalOldSelf: true
+                - rule: (has(self.suspend) && self.suspend) || !has(self.functions) || (self.functions.all(item0,
+                    !has(item0.provision) || !has(item0.provision.code) ||
+                    (!has(item0.provision.code.bundle) && !has(item0.provision.code.configMapKeyRef)
+                    && !has(item0.provision.code.env) && !has(item0.provision.code.envFrom) &&
+                    !has(item0.provision.code.image) && !has(item0.provision.code.imagePullSecrets)
+                    && !has(item0.provision.code.resources) && !has(item0.provision.code.scale) &&
+                    !has(item0.provision.code.source) && !has(item0.provision.code.volumes)))) ||
+                    (oldSelf.hasValue() && !(!has(oldSelf.value().functions) ||
+                    (oldSelf.value().functions.all(item0, !has(item0.provision) ||
+                    !has(item0.provision.code) || (!has(item0.provision.code.bundle) &&
+                    !has(item0.provision.code.configMapKeyRef) && !has(item0.provision.code.env) &&
+                    !has(item0.provision.code.envFrom) && !has(item0.provision.code.image) &&
+                    !has(item0.provision.code.imagePullSecrets) &&
+                    !has(item0.provision.code.resources) && !has(item0.provision.code.scale) &&
+                    !has(item0.provision.code.source) && !has(item0.provision.code.volumes))))))
+                  message: "functions[].provision.code: remove this field. Not supported in OPackage: code belongs to
+                    a class, so write `classes[].code`, from which the operator fills in this field
+                    of the ClassRuntime"
+                  messageExpression: "self.functions.map(item0, !(!has(item0.provision) || !has(item0.provision.code)
+                    || (!has(item0.provision.code.bundle) &&
+                    !has(item0.provision.code.configMapKeyRef) && !has(item0.provision.code.env) &&
+                    !has(item0.provision.code.envFrom) && !has(item0.provision.code.image) &&
+                    !has(item0.provision.code.imagePullSecrets) &&
+                    !has(item0.provision.code.resources) && !has(item0.provision.code.scale) &&
+                    !has(item0.provision.code.source) && !has(item0.provision.code.volumes))),
+                    'functions[' + item0.name + '].provision.code: remove this field. Not supported
+                    in OPackage: code belongs to a class, so write `classes[].code`, from which the
+                    operator fills in this field of the ClassRuntime')[0]"
+                  fieldPath: .functions
+                  optionalOldSelf: true
             status:
               description: "Observed state of a package. Conditions: Ready, Valid, Planned, Deployed, Protected
                 and FullyReplicated; ReplicasApart with several replicas; Converting and

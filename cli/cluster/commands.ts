@@ -49,7 +49,7 @@ async function deployFolder(options: DeployFlags, programOf: ProgramOf): Promise
   const target = options.print === true ? undefined : await clusterOf(options);
   const [
     { readRules },
-    { gridWarnings, readSettings },
+    { deploymentWarnings, readSettings },
     { packagedClasses, withImage },
     { afterDeploy, checkEntries, deploy, interleaveWarning, openWarning, packageOf, packageText },
   ] = await Promise.all([
@@ -64,7 +64,7 @@ async function deployFolder(options: DeployFlags, programOf: ProgramOf): Promise
   for (const note of rules === undefined ? [] : checkEntries(rules, classes)) warn(note);
   const names = classes.map(({ name }) => name);
   const settings = await readSettings(project, names);
-  for (const note of gridWarnings(settings, names)) warn(note);
+  for (const note of deploymentWarnings(settings, names)) warn(note);
   const namespace = target?.namespace ?? options.namespace;
   const document = packageOf(packageName, namespace, classes, rules, settings);
   if (target === undefined) {

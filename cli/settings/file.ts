@@ -3,13 +3,16 @@
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import { isMap, isSeq, parseDocument, type Document } from "yaml";
+import { isMap, isScalar, isSeq, parseDocument, type Document } from "yaml";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { OPackageDeployment, OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
+import {
+  defaultDeploymentName,
+  type OPackageDeployment,
+  type OPackageSpec,
+} from "#api/oaas/v1alpha1/index.ts";
 import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { CODE_REQUESTS } from "#controllers/class-runtime/plan/goals/requests.ts";
-import { withCode } from "#controllers/opackage/plan/code.ts";
 
 import { Problem } from "../problem.ts";
 import type { Project } from "../project.ts";
@@ -21,6 +24,8 @@ export const SETTINGS_FILE = "oaas.yaml";
 
 const SIMILAR_FILE = /^oaas\.ya?ml$/i;
 const FIRST_GRID = "data";
+const EDITION = 2;
+const ONE_COPY = " A single copy of the data. With three nodes, set 3 and add shardType: Raft.";
 /**
  * The limit ends a call that allocates without end before it harms the node. Without the request,
  * Kubernetes would reserve the whole limit.
@@ -35,6 +40,8 @@ const TEMPLATE = `\
 apiVersion: oaas.io/v1alpha1
 kind: OPackage
 spec:
+  # The cluster refuses a package that leaves out a risky choice, such as those below.
+  edition: ${EDITION}
   # A durable call keeps its object until it ends.
   durableCalls: Hold
 `;
@@ -57,21 +64,27 @@ export async function readSettings(
   throw new Problem(message, 'correct the file; "kubectl explain opackage.spec" lists the fields');
 }
 
-/** A warning for each class that would get data pods of its own only because it is not listed. */
-export function gridWarnings(
+/**
+ * A warning for each class that lacks a deployment, if it would get data pods of its own only for
+ * that reason, or if the edition needs one.
+ */
+export function deploymentWarnings(
   settings: Settings | undefined,
   classes: readonly string[],
 ): readonly string[] {
-  const grid = gridOf(settings);
-  if (grid === undefined) return [];
-  return classes
-    .filter((name) => !isDeployed(settings, name))
-    .map(
-      (name) =>
-        `${SETTINGS_FILE} has no deployment of class ${name}, so it gets data pods of its own; ` +
-        `to share them, add { name: ${deploymentOf(name, grid).name}, class: ${name}, ` +
-        `grid: ${grid} } before its first deploy`,
-    );
+  const spec = settings?.spec ?? {};
+  return classes.flatMap((name) => {
+    const deployment = missingDeployment(spec, name);
+    if (deployment === undefined) return [];
+    const entry = Object.entries(deployment).map(([key, value]) => `${key}: ${String(value)}`);
+    const effect = needsDeployments(spec)
+      ? `which edition ${spec.edition} needs;`
+      : "so it gets data pods of its own; to share them,";
+    return [
+      `${SETTINGS_FILE} has no deployment of class ${name}, ${effect} ` +
+        `add { ${entry.join(", ")} } before its first deploy`,
+    ];
+  });
 }
 
 /** The spec in the file; undefined for a fault, which the notes report. */
@@ -92,7 +105,7 @@ export async function settingsNotes(
   try {
     const settings = await readSettings(project, classes);
     if (settings === undefined) return [];
-    const warnings = gridWarnings(settings, classes ?? []).map((text) => `warning: ${text}`);
+    const warnings = deploymentWarnings(settings, classes ?? []).map((text) => `warning: ${text}`);
     const keys = settings.spec?.classes?.flatMap((cls) => cls.keys ?? []) ?? [];
     const timers = settings.spec?.classes?.flatMap((cls) => cls.timers ?? []) ?? [];
     const local = [
@@ -119,13 +132,15 @@ export async function addClassSettings(
 ): Promise<boolean> {
   const settings = await readSettings(project, undefined);
   if (settings === undefined && !isFirst) return false;
-  const grid = settings === undefined ? FIRST_GRID : gridOf(settings);
-  const joinsGrid = grid !== undefined && !isDeployed(settings, name);
+  const deployment =
+    settings === undefined
+      ? missingDeployment({ edition: EDITION }, name, FIRST_GRID)
+      : missingDeployment(settings.spec ?? {}, name);
   const isListed = settings?.spec?.classes?.some((one) => one.name === name) ?? false;
-  if (!joinsGrid && isListed) return false;
+  if (deployment === undefined && isListed) return false;
   const text = (await readText(project.folder)) ?? TEMPLATE;
   const document = parseDocument(text.replaceAll("\r\n", "\n"));
-  if (joinsGrid) append(document, "deployments", deploymentOf(name, grid));
+  if (deployment !== undefined) append(document, "deployments", nodeOf(document, deployment));
   const resources = document.createNode(RESOURCES, { flow: true });
   const env = document.createNode(ENV, { flow: true });
   if (!isListed) append(document, "classes", { name, code: { resources, env } });
@@ -143,18 +158,34 @@ function append(document: Document, list: keyof OPackageSpec, entry: object): vo
   else document.set("spec", document.createNode({ [list]: [entry] }));
 }
 
-function gridOf(settings: Settings | undefined): string | undefined {
-  return settings?.spec?.deployments?.find(({ grid }) => grid !== undefined)?.grid;
+function nodeOf(document: Document, deployment: OPackageDeployment): object {
+  const node = document.createNode(deployment);
+  const replicas: unknown = node.get("replicas", true);
+  if (isScalar(replicas) && replicas.value === 1) replicas.comment = ONE_COPY;
+  return node;
 }
 
-function isDeployed(settings: Settings | undefined, name: string): boolean {
-  return settings?.spec?.deployments?.some((one) => one.class === name) ?? false;
+function needsDeployments({ edition = 1 }: OPackageSpec): boolean {
+  return edition >= 2;
 }
 
-/** The deployment has the name that the operator would give it. */
-function deploymentOf(name: string, grid: string): OPackageDeployment {
-  const [implied] = withCode({ classes: [{ name, code: {} }] }).deployments ?? [];
-  return { name: implied?.name ?? name, class: name, grid };
+/**
+ * The deployment that the file should get for a class, under the name that the operator would give
+ * it. Undefined if the file has one, or if the operator's own would be the same.
+ */
+function missingDeployment(
+  spec: OPackageSpec,
+  name: string,
+  grid = spec.deployments?.find((one) => one.grid !== undefined)?.grid,
+): OPackageDeployment | undefined {
+  const isDeployed = spec.deployments?.some((one) => one.class === name) ?? false;
+  if (isDeployed || (grid === undefined && !needsDeployments(spec))) return undefined;
+  const entry = { name: defaultDeploymentName(name), class: name };
+  if (grid === undefined) return { ...entry, replicas: 1 };
+  if (!needsDeployments(spec)) return { ...entry, grid };
+  // The classes of a grid must agree in their shard type, which edition 2 has written down.
+  const { shardType, replicas = 1 } = spec.deployments?.find((one) => one.grid === grid) ?? {};
+  return { ...entry, grid, ...(shardType === undefined ? {} : { shardType }), replicas };
 }
 
 async function readText(folder: string): Promise<string | undefined> {

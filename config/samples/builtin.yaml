@@ -8,6 +8,8 @@ kind: OPackage
 metadata:
   name: builtin
 spec:
+  edition: 2
+  durableCalls: Hold
   functions:
     - name: new
       type: Builtin
@@ -32,7 +34,8 @@ spec:
     - name: base
       description: An object that can be created, read, changed and deleted by calls.
       functions:
-        - name: new
-        - name: get
-        - name: update
-        - name: delete
+        # Each of these is one atomic operation, so calls can overlap, also on Mst shards.
+        - { name: new, concurrency: Shared }
+        - { name: get, immutable: true }
+        - { name: update, concurrency: Shared }
+        - { name: delete, concurrency: Shared }

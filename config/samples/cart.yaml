@@ -8,6 +8,7 @@ kind: OPackage
 metadata:
   name: shop
 spec:
+  edition: 2
   durableCalls: Hold
   classes:
     - name: Cart
@@ -31,3 +32,8 @@ spec:
               return this.items;
             }
           }
+  deployments:
+    - name: cart
+      class: Cart
+      # One copy of the data. With three nodes, write replicas: 3 and shardType: Raft.
+      replicas: 1

@@ -4,12 +4,14 @@ kind: OPackage
 metadata:
   name: sample-grid
 spec:
+  edition: 2
+  durableCalls: Hold
   classes:
-    - name: Cart
-    - name: Order
+    - { name: Cart, objectIds: Exact }
+    - { name: Order, objectIds: Exact }
   deployments:
-    - { name: cart, class: Cart, grid: main, deletionPolicy: Delete }
-    - { name: order, class: Order, grid: main, deletionPolicy: Delete }
+    - { name: cart, class: Cart, grid: main, replicas: 1, deletionPolicy: Delete }
+    - { name: order, class: Order, grid: main, replicas: 1, deletionPolicy: Delete }
 ---
 apiVersion: oaas.io/v1alpha1
 kind: OdgmCollection

@@ -7,6 +7,8 @@ kind: OPackage
 metadata:
   name: guestbook
 spec:
+  edition: 2
+  durableCalls: Hold
   classes:
     - name: Book
       storage:
@@ -30,4 +32,6 @@ spec:
   deployments:
     - name: book
       class: Book
+      # One copy of the data. With three nodes, write replicas: 3 and shardType: Raft.
+      replicas: 1
       deletionPolicy: Delete

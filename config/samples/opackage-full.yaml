@@ -6,6 +6,7 @@ metadata:
   annotations:
     oaas.io/correlation-id: sample-full-1
 spec:
+  edition: 2
   pods:
     serviceAccountName: shop
     labels:
@@ -46,6 +47,7 @@ spec:
         write: caller.id == "key:billing"
       description: What videos and pictures have in common.
       stateType: Normal
+      objectIds: Exact
       keys:
         - name: title
           type: String
@@ -55,6 +57,7 @@ spec:
           default: '"en"'
       functions:
         - name: describe
+          immutable: true
     - name: Video
       description: A video with its renditions.
       stateType: Normal
@@ -110,11 +113,13 @@ spec:
         - name: publish
           function: sample-base/publish
           access: Private
+          concurrency: Shared
         - name: describe
           function: describe-video
           immutable: true
           concurrency: Shared
         - name: release
+          concurrency: Shared
       triggers:
         - name: source-changed
           source:
@@ -164,6 +169,7 @@ spec:
       stateType: Singleton
       consistency: Strong
       partitioning: Explicit
+      objectIds: Exact
       triggers:
         - name: changed
           source:
@@ -428,8 +434,13 @@ spec:
     - name: settings
       class: Settings
       environments: [default]
+      shardType: Raft
       deletionPolicy: Delete
     - name: media
       class: Media
       availableEnvironments: [default, sample-edge]
+      replicas: 1
       deletionPolicy: Delete
+    - { name: poster, class: Poster, replicas: 1, deletionPolicy: Delete }
+    - { name: invoice, class: Invoice, replicas: 1, deletionPolicy: Delete }
+    - { name: thumbnail, class: Thumbnail, replicas: 1, deletionPolicy: Delete }

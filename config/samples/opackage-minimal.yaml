@@ -1,11 +1,14 @@
-# One class, one stateless function, placed and sized by planning.
+# One class, one stateless function, placed by planning.
 apiVersion: oaas.io/v1alpha1
 kind: OPackage
 metadata:
   name: sample-minimal
 spec:
+  edition: 2
+  durableCalls: Hold
   classes:
     - name: Greeter
+      objectIds: Exact
       functions:
         - name: greet
           stateless: true
@@ -17,4 +20,5 @@ spec:
   deployments:
     - name: greeter
       class: Greeter
+      replicas: 1
       deletionPolicy: Delete

@@ -9,18 +9,25 @@ kind: OPackage
 metadata:
   name: quickstart
 spec:
+  edition: 2
+  durableCalls: Hold
   version: "1.0"
   description: Echo, random and a counter that loses nothing.
   classes:
     - name: Counter
       description: An object with entries, one of which counts.
+      # Ids ignore case. This is final once the class has objects; most new classes want Exact.
+      objectIds: Folded
       storage:
         size: 128Mi
       functions:
         - name: echo
           stateless: true
+        # Calls on one object may overlap. A function without compare-and-swap needs Exclusive.
         - name: random
+          concurrency: Shared
         - name: counter
+          concurrency: Shared
   functions:
     - name: echo
       description: Answers with its payload.
@@ -54,4 +61,6 @@ spec:
           environment: default
           template: Edge
       partitions: 4
+      # One copy of the data. With three nodes, write replicas: 3 and shardType: Raft.
+      replicas: 1
       deletionPolicy: Delete

@@ -9,6 +9,7 @@ kind: OPackage
 metadata:
   name: rare
 spec:
+  edition: 2
   durableCalls: Hold
   classes:
     - name: Visits
@@ -48,4 +49,6 @@ spec:
   deployments:
     - name: visits
       class: Visits
+      # One copy of the data. With three nodes, write replicas: 3 and shardType: Raft.
+      replicas: 1
       deletionPolicy: Delete

@@ -8,6 +8,7 @@ kind: OPackage
 metadata:
   name: bank
 spec:
+  edition: 2
   durableCalls: Hold
   origins: ["https://bank.example.com"]
   rateLimit: { perSecond: 50, burst: 100 }
@@ -63,3 +64,7 @@ spec:
               this.totals[id] = (this.totals[id] ?? 0) + amount;
             }
           }
+  # One copy of the data. With three nodes, write replicas: 3 and shardType: Raft.
+  deployments:
+    - { name: wallet, class: Wallet, replicas: 1 }
+    - { name: ledger, class: Ledger, replicas: 1 }

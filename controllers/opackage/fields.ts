@@ -56,6 +56,7 @@ export const OPACKAGE_SERVED: readonly string[] = [
   "deployments[].telemetry",
   "description",
   "durableCalls",
+  "edition",
   ...servedFunctionFields("functions[]"),
   "origins",
   "pods",

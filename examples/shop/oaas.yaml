@@ -1,6 +1,7 @@
 apiVersion: oaas.io/v1alpha1
 kind: OPackage
 spec:
+  edition: 2
   durableCalls: Hold
   classes:
     - name: Account

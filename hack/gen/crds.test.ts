@@ -3,17 +3,18 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 
 import { expect, it } from "@jest/globals";
+import { parse } from "yaml";
 
 import { crdFiles } from "./crds.ts";
 import { repositoryRoot } from "./generator.ts";
 
-/** The size limit of the annotation in which a client-side apply stores the whole document. */
+/** The size limit of the annotation in which a client-side apply stores the document as JSON. */
 const LAST_APPLIED_BYTES_MAX = 262_144;
 
 it("crds/ is what the types say, and fits into kubectl's annotation", async () => {
   for (const { path, content } of await crdFiles()) {
     expect(readFileSync(join(repositoryRoot, path), "utf8")).toBe(content);
-    expect(content.length).toBeLessThan(LAST_APPLIED_BYTES_MAX);
+    expect(Buffer.byteLength(JSON.stringify(parse(content)))).toBeLessThan(LAST_APPLIED_BYTES_MAX);
   }
 });
 

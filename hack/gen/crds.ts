@@ -6,6 +6,7 @@ import { join } from "node:path";
 
 import { compileCrds } from "./crd/compile.ts";
 import { repositoryRoot, settle, type GeneratedFile, type Generator } from "./generator.ts";
+import { unservedChecks } from "./unserved.ts";
 import { yamlText } from "./yaml-text.ts";
 
 const SOURCE_FOLDERS = ["api/oaas/v1alpha1", "api/rawstor/v1alpha1"];
@@ -43,6 +44,7 @@ export async function crdFiles(): Promise<readonly GeneratedFile[]> {
     ],
     metadata: METADATA,
     requireDescriptions: true,
+    specChecks: unservedChecks,
   });
   const files = compiled.map(({ name, document }) => ({
     path: `crds/${name}.yaml`,

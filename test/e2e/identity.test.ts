@@ -57,6 +57,7 @@ function sample(keys?: readonly string[]): string {
   spec.deployments = ["Wallet", "Ledger"].map((name) => ({
     name: name.toLowerCase(),
     class: name,
+    replicas: 1,
     deletionPolicy: "Delete",
   }));
   if (keys === undefined) {

@@ -44,6 +44,20 @@ export async function sourcesAt(revision: string): Promise<string> {
   return root;
 }
 
+/** The texts of the files with this ending below a folder of a revision. */
+export async function filesAt(
+  revision: string,
+  folder: string,
+  ending: string,
+): Promise<readonly string[]> {
+  const commit = await commitOf(revision);
+  const git = async (...args: readonly string[]): Promise<string> =>
+    (await check(hostRunner, ["git", ...args], { cwd: ROOT })).stdout;
+  const paths = (await git("ls-tree", "-r", "--name-only", commit, folder)).split("\n");
+  const wanted = paths.filter((path) => path.endsWith(ending));
+  return await Promise.all(wanted.map((path) => git("show", `${commit}:${path}`)));
+}
+
 async function commitOf(revision: string): Promise<string> {
   const name = ["git", "rev-parse", "--verify", "--quiet", `${revision}^{commit}`];
   const { code, stdout } = await hostRunner.run(name, { cwd: ROOT });

@@ -117,6 +117,17 @@ export interface ClassRuntime extends KubeResource<ClassRuntimeSpec, ClassRuntim
  *     fieldPath: ".addons",
  *   },
  * ]
+ * @check [
+ *   {
+ *     unless: "has(self.suspend) && self.suspend",
+ *     each: ["resolvedClass.consistency"],
+ *     rule: "it != 'Strong' || !has(self.collection) || !has(self.collection.shardType) || \
+ *       self.collection.shardType != 'Mst' || !has(self.collection.replicas) || \
+ *       self.collection.replicas == 1",
+ *     message: "several Mst replicas cannot answer Strong reads; set consistency None, or \
+ *       collection.shardType Raft for new data",
+ *   },
+ * ]
  */
 export interface ClassRuntimeSpec {
   /**

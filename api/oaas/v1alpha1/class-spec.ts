@@ -327,14 +327,15 @@ export interface Trigger {
  * Events that start a trigger: those of a key, or of a function.
  *
  * @x-kubernetes-validations [
- *   {rule: "has(self.key) != has(self.function)", message: "set exactly one of key, function"},
+ *   {rule: "has(self.key) != has(self.__function__)", message: "set exactly one of key, function"},
  *   {
  *     rule: "!has(self.key) || !(self.events.exists(e, e == 'Completed' || e == 'Failed'))",
  *     message: "a key has the events Created, Updated, Deleted",
  *     fieldPath: ".events",
  *   },
  *   {
- *     rule: "!has(self.function) || !(self.events.exists(e, e != 'Completed' && e != 'Failed'))",
+ *     rule: "!has(self.__function__) || !(self.events.exists(e, e != 'Completed' && e != \
+ *       'Failed'))",
  *     message: "a function has the events Completed, Failed",
  *     fieldPath: ".events",
  *   },

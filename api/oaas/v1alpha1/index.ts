@@ -3,6 +3,7 @@ export type * from "./callers.ts";
 export type * from "./class-runtime.ts";
 export type * from "./class-spec.ts";
 export type * from "./collection-spec.ts";
+export type * from "./edition.ts";
 export type * from "./environment.ts";
 export type * from "./file-store.ts";
 export type * from "./function-spec.ts";

@@ -140,6 +140,16 @@ export interface OdgmCollection extends KubeResource<OdgmCollectionSpec, OdgmCol
  *     fieldPath: ".private",
  *   },
  * ]
+ * @check [
+ *   {
+ *     unless: "has(self.suspend) && self.suspend",
+ *     each: ["resolvedClass.consistency"],
+ *     rule: "it != 'Strong' || !has(self.shardType) || self.shardType != 'Mst' || \
+ *       !has(self.replicas) || self.replicas == 1",
+ *     message: "several Mst replicas cannot answer Strong reads; set consistency None, or \
+ *       shardType Raft for new data",
+ *   },
+ * ]
  */
 export interface OdgmCollectionSpec extends CollectionShape {
   /**

@@ -16,6 +16,7 @@ import type { CallerSettings } from "./callers.ts";
 import type { ClassBody, KeyName } from "./class-spec.ts";
 import type { ShardAssignment, ShardType, SiteNumber, SurvivedFailure } from "./collection-spec.ts";
 import type { DurableCalls } from "./durable-calls.ts";
+import type { Edition } from "./edition.ts";
 import type { HostPort } from "./environment.ts";
 import type { ClassRef, FunctionName, FunctionSpec } from "./function-spec.ts";
 import type { GroupSiteState, SiteLoss } from "./odgm-group.ts";
@@ -68,8 +69,49 @@ export interface OPackage extends KubeResource<OPackageSpec, OPackageStatus> {
   readonly kind: "OPackage";
 }
 
-/** Classes, functions, deployments. */
-export interface OPackageSpec extends CallerSettings {
+/**
+ * Classes, functions, deployments.
+ *
+ * @remarks Every release's controller refuses these mistakes too. edition.ts explains `{'q': ...}`.
+ * @check [
+ *   {
+ *     unless: "has(self.suspend) && self.suspend",
+ *     each: ["deployments[d].class"],
+ *     rule: "it.contains('.') || (has(self.classes) && self.classes.exists(c, c.name == it))",
+ *     message: "there is no such class in spec.classes; correct the name, or write package.Class \
+ *       for a class of a dependency",
+ *   },
+ *   {
+ *     unless: "has(self.suspend) && self.suspend",
+ *     each: ["deployments[d].replicas"],
+ *     rule: "it % 2 == 1 || (has(d.shardType) ? d.shardType != 'Raft' : !has(self.classes) || \
+ *       !self.classes.exists(c, c.name == d.class && (has(c.consistency) ? c.consistency in \
+ *       ['Strong', 'ReadYourWrites'] : has(c.code) && !has(c.parents))))",
+ *     message: "Raft needs an odd count of replicas, such as 1, 3 or 5; it also serves classes \
+ *       with code or with consistency Strong or ReadYourWrites",
+ *   },
+ *   {
+ *     unless: "has(self.suspend) && self.suspend",
+ *     each: ["deployments[d].shardType"],
+ *     rule: "it != 'Mst' || !has(self.classes) || !self.classes.exists(c, c.name == d.class && \
+ *       (has(c.consistency) ? c.consistency in ['Strong', 'ReadYourWrites'] : has(c.code) && \
+ *       !has(c.parents)))",
+ *     message: "Mst cannot give consistency Strong or ReadYourWrites, the default of a class with \
+ *       code; use Raft, or set consistency None on the class",
+ *   },
+ *   {
+ *     unless: "has(self.suspend) && self.suspend",
+ *     each: ["deployments[].dataResources"],
+ *     rule: "!has(it.requests) || !has(it.limits) || it.requests.all(k, !(k in it.limits) || \
+ *       !isQuantity(string({'q': it.requests[k]}.q)) || \
+ *       !isQuantity(string({'q': it.limits[k]}.q)) || \
+ *       !quantity(string({'q': it.requests[k]}.q)).isGreaterThan( \
+ *       quantity(string({'q': it.limits[k]}.q))))",
+ *     message: "a value in requests is more than its limit; lower it, or raise the limit",
+ *   },
+ * ]
+ */
+export interface OPackageSpec extends CallerSettings, Edition {
   /**
    * Version of the package, opaque.
    *

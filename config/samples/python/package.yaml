@@ -5,13 +5,17 @@ kind: OPackage
 metadata:
   name: python
 spec:
+  edition: 2
+  durableCalls: Hold
   classes:
     - name: Counter
       sdk: Python
+      objectIds: Exact
       storage: { size: 128Mi }
       functions:
         - { name: add, function: counter, concurrency: Exclusive }
     - name: Tally
+      objectIds: Exact
       storage: { size: 128Mi }
       functions:
         - { name: add, function: tally, concurrency: Exclusive }
@@ -32,5 +36,13 @@ spec:
           env:
             - { name: GATEWAY, value: "http://gateway.oaas-system.svc:8080" }
   deployments:
-    - { name: counter, class: Counter, environments: [default], deletionPolicy: Delete }
-    - { name: tally, class: Tally, environments: [default], deletionPolicy: Delete }
+    - name: counter
+      class: Counter
+      environments: [default]
+      replicas: 1
+      deletionPolicy: Delete
+    - name: tally
+      class: Tally
+      environments: [default]
+      replicas: 1
+      deletionPolicy: Delete

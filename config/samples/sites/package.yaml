@@ -7,6 +7,7 @@ kind: OPackage
 metadata:
   name: sites
 spec:
+  edition: 2
   durableCalls: Hold
   classes:
     - name: Mailbox
@@ -36,6 +37,7 @@ spec:
           }
     - name: Reading
       consistency: None
+      objectIds: Exact
       storage: { size: 128Mi }
   deployments:
     # Survives the loss of any one site.

@@ -412,6 +412,7 @@ const honoured = [
         .replace(/^(classes\[\]\.code).*$/, "$1"),
     silent: new Map([
       ["author", "for people"],
+      ["edition", "only the API server reads it"],
       ["classes[].state", "Enabled is the default of one of them"],
       ["description", "for people"],
       ["deployments[].members[].allPartitions", "true of the only member in any case"],

@@ -28,6 +28,7 @@ spec:
   version: "2.1"
   description: A shop.
   author: Team A
+  edition: 1
   tags: [retail]
   dependencies:
     - name: base

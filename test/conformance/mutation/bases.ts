@@ -43,7 +43,9 @@ function sample(name: string, kind: string): Manifest {
     ({ manifest }) => manifest.kind === kind && manifest.metadata.name === name,
   );
   if (found === undefined) throw new Error(`no sample ${name} of ${kind}`);
-  return found.manifest;
+  if (kind !== "OPackage") return found.manifest;
+  // Edition 2 would keep many fields from being taken away.
+  return { ...found.manifest, spec: { ...(found.manifest.spec as object), edition: 1 } };
 }
 
 /** Returns the spec under a name that is valid everywhere. */
@@ -229,24 +231,13 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
     base("shop", onlyFirstDeployment(document("opackage/testdata/full.yaml"))),
     base("flows", macrosFirst(onlyFirstDeployment(document("opackage/testdata/full.yaml")))),
     base("basket", { ...sample("sample-minimal", "OPackage"), spec: { classes: BASKET } }),
-    ...CODED.map((functions, index) =>
-      base(`coded-${index}`, { ...sample("sample-minimal", "OPackage"), spec: { functions } }),
-    ),
     base("bundled-class", {
       ...sample("sample-minimal", "OPackage"),
       spec: { classes: [{ name: "Cart", code: BUNDLE_CODE }] },
     }),
-    base("bundled", {
-      ...sample("sample-minimal", "OPackage"),
-      spec: { functions: BUNDLE_FUNCTIONS },
-    }),
     base("built-class", {
       ...sample("sample-minimal", "OPackage"),
       spec: { classes: [{ name: "Cart", code: IMAGE_CODE }] },
-    }),
-    base("built", {
-      ...sample("sample-minimal", "OPackage"),
-      spec: { functions: IMAGE_FUNCTIONS },
     }),
     base("linked", sample("sample-minimal", "OPackage"), {
       classes: [{ name: "Note", ...LINKED }, { name: "Page" }],

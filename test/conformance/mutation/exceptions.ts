@@ -104,6 +104,7 @@ export const SILENT: ByProperty<string> = {
     "deployments[].members[].allPartitions": "true of the only member in any case",
     "deployments[].members[].id": "numbers members; it counts only with several",
     description: FOR_PEOPLE,
+    edition: "only decides which specs the API server accepts",
     tags: FOR_PEOPLE,
     version: FOR_PEOPLE,
   },

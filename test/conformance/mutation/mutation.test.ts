@@ -4,6 +4,8 @@
 // Source of the idea: Acto (SOSP 2023).
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
+import { unservedChecks } from "#hack/gen/unserved.ts";
+
 import { ApiServer, KINDS, type Manifest } from "../kinds/api-server.ts";
 import { BASES } from "./bases.ts";
 import { namesPlace, placeOf, withValue } from "./documents.ts";
@@ -29,6 +31,9 @@ describe.each(KINDS.map(({ kind }) => kind))("%s", (kind) => {
   const properties = propertiesOf(schema);
   const bases = BASES[kind] ?? [];
   const stage = new Stage(kind);
+  const refused = unservedChecks(kind, { ...schema })
+    .flatMap(({ each = [] }) => each)
+    .map((field) => `${field.replaceAll("[]", "")}.`);
 
   beforeAll(async () => {
     for (const { manifest } of bases) {
@@ -43,6 +48,8 @@ describe.each(KINDS.map(({ kind }) => kind))("%s", (kind) => {
   for (const property of kind in NOT_PLAYED ? [] : properties) {
     const { path } = property;
     if (NEEDS_GROUP[kind]?.[path] !== undefined) continue;
+    // The API server refuses these fields; kinds/checks.test.ts compares it with the controllers.
+    if (refused.some((field) => `${path}.`.replaceAll("[].", ".").startsWith(field))) continue;
     it(`${path}: set, changed, taken away`, async () => {
       const silent = SILENT[kind]?.[path];
       const outcome = await stage.play(

@@ -12,3 +12,27 @@
   path: v1alpha1.spec.functions[].provision.code
   change: RuleAdded
   reason: The rule only gains the new field `image`, so every valid object stays valid.
+- crd: classruntimes.oaas.io
+  path: v1alpha1.spec.resolvedClass.triggers[].source
+  change: RuleAdded
+  reason: The rules only escape the field `function`, as Kubernetes 1.31 demands.
+- crd: classruntimes.oaas.io
+  path: v1alpha1.spec
+  change: RuleAdded
+  reason: The rules refuse only specs that never worked or have edition 2, and tolerate stored ones.
+- crd: odgmcollections.oaas.io
+  path: v1alpha1.spec.resolvedClass.triggers[].source
+  change: RuleAdded
+  reason: The rules only escape the field `function`, as Kubernetes 1.31 demands.
+- crd: odgmcollections.oaas.io
+  path: v1alpha1.spec
+  change: RuleAdded
+  reason: The rules refuse only specs that never worked or have edition 2, and tolerate stored ones.
+- crd: opackages.oaas.io
+  path: v1alpha1.spec.classes[].triggers[].source
+  change: RuleAdded
+  reason: The rules only escape the field `function`, as Kubernetes 1.31 demands.
+- crd: opackages.oaas.io
+  path: v1alpha1.spec
+  change: RuleAdded
+  reason: The rules refuse only specs that never worked or have edition 2, and tolerate stored ones.

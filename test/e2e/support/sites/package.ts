@@ -59,8 +59,8 @@ export async function applySample(
   const lines = raft.map(([name, value]) => `      ${name}: ${JSON.stringify(value)}\n`);
   const text = (await readFile(SAMPLE, "utf8"))
     .replaceAll(`environments: [${NAMES.join(", ")}]`, `members: ${JSON.stringify(members)}`)
-    // A hub of the former release refuses this field, and the sample has no durable method.
-    .replace("  durableCalls: Hold\n", "")
+    // A hub of the former release refuses these fields, and the sample has no durable method.
+    .replace("  edition: 2\n  durableCalls: Hold\n", "")
     .replaceAll("      storage:", `      ttlSeconds: ${TTL_SECONDS}\n      storage:`)
     .replace("      replicas: 3\n", lines.join(""));
   await hub.kube.apply(text);
