@@ -8,7 +8,13 @@ import { dashboards } from "./dashboards/index.ts";
 import { repositoryRoot, type Generator } from "./generator.ts";
 import { generateProtos } from "./proto.ts";
 import { rbac } from "./rbac.ts";
-import { cliReference, kindReference, moduleReference } from "./reference/index.ts";
+import {
+  cliReference,
+  helmReference,
+  kindReference,
+  metricsReference,
+  moduleReference,
+} from "./reference/index.ts";
 
 const protos: Generator = {
   name: "proto",
@@ -27,6 +33,8 @@ const GENERATORS: readonly Generator[] = [
   dashboards,
   kindReference,
   cliReference,
+  helmReference,
+  metricsReference,
   moduleReference,
 ];
 

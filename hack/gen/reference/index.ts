@@ -1,4 +1,5 @@
-// The generators of docs/reference: the modules that users import, the command and the kinds.
+// The generators of docs/reference: the modules that users import, the command, the kinds and
+// their unsupported fields, the values of the chart, and the metrics.
 
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -7,10 +8,13 @@ import { parse } from "yaml";
 
 import { oaasCommands } from "#cli/main.ts";
 
-import { asSchema } from "../crd/schema.ts";
+import { asSchema, type Schema } from "../crd/schema.ts";
 import { repositoryRoot, settle, type GeneratedFile, type Generator } from "../generator.ts";
 import { renderCliPage } from "./cli.ts";
+import { readChartValues, renderHelmPage } from "./helm-values.ts";
 import { renderKindPage } from "./kind.ts";
+import { readMetrics, renderMetricsPage } from "./metrics.ts";
+import { renderUnsupportedPage } from "./unsupported.ts";
 
 const FOLDER = "docs/reference";
 
@@ -152,20 +156,47 @@ export const cliReference: Generator = {
   },
 };
 
-/** Writes one page per kind. It reads `crds/`, so it runs after the generator of that folder. */
-export const kindReference: Generator = {
-  name: "kinds",
-  describe: `crds/ -> ${FOLDER}/kinds/`,
+/** Writes the page of the chart's values. */
+export const helmReference: Generator = {
+  name: "helm",
+  describe: `hack/release/chart -> ${FOLDER}/helm-values.md`,
   async run({ check }) {
-    const crds = (await pathsIn("crds")).filter((path) => path.endsWith(".yaml"));
-    const files = await Promise.all(crds.map(kindFileOf));
-    return await settle(files, await pathsIn(`${FOLDER}/kinds`), check);
+    const content = renderHelmPage(await readChartValues());
+    return await settle([{ path: `${FOLDER}/helm-values.md`, content }], [], check);
   },
 };
 
-async function kindFileOf(crd: string): Promise<GeneratedFile> {
-  const text = await readFile(join(repositoryRoot, crd), "utf8");
-  const { kind, content } = renderKindPage(asSchema(parse(text)));
+/** Writes the page of the metrics. Throws if it cannot read a definition. */
+export const metricsReference: Generator = {
+  name: "metrics",
+  describe: `the definitions of metrics -> ${FOLDER}/metrics.md`,
+  async run({ check }) {
+    const content = renderMetricsPage(await readMetrics());
+    return await settle([{ path: `${FOLDER}/metrics.md`, content }], [], check);
+  },
+};
+
+/**
+ * Writes one page per kind, and the list of unsupported fields. It reads `crds/`, so it runs after
+ * the generator of that folder.
+ */
+export const kindReference: Generator = {
+  name: "kinds",
+  describe: `crds/ -> ${FOLDER}/kinds/, ${FOLDER}/unsupported-fields.md`,
+  async run({ check }) {
+    const paths = (await pathsIn("crds")).filter((path) => path.endsWith(".yaml"));
+    const crds = await Promise.all(paths.map(readCrd));
+    const list = { path: `${FOLDER}/unsupported-fields.md`, content: renderUnsupportedPage(crds) };
+    return await settle([...crds.map(kindFileOf), list], await pathsIn(`${FOLDER}/kinds`), check);
+  },
+};
+
+async function readCrd(path: string): Promise<Schema> {
+  return asSchema(parse(await readFile(join(repositoryRoot, path), "utf8")));
+}
+
+function kindFileOf(crd: Schema): GeneratedFile {
+  const { kind, content } = renderKindPage(crd);
   return { path: `${FOLDER}/kinds/${kind.toLowerCase()}.md`, content };
 }
 
