@@ -4,6 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { Tree } from "#hack/scripts/runner/tree.ts";
 
 import { findDeadLinks } from "./dead-links.ts";
+import { distantPages } from "./depth.ts";
 import { collectPages, INDEX } from "./pages.ts";
 import { sidebarOf } from "./sidebar.ts";
 
@@ -51,14 +52,27 @@ describe("the pages", () => {
 it("the sidebar lists each page of the index once, and unfolds the README of a folder", () => {
   const tree = treeOf({
     [INDEX]: "# Manual\n## Use\n[one](a.md) [part](c.md#d)\n## Run\n[a](a.md) [all](b/README.md)",
-    "docs/b/README.md": "[c](c.md) [a](../a.md)",
+    "docs/b/README.md": "[c](c.md) [a](../a.md)\n## More\n[d](d.md)\n## Elsewhere\n[a](../a.md)",
     "docs/b/c.md": "# A `<disk>` is full",
   });
-  const unfolded = [{ text: "A &lt;disk> is full", link: "/b/c.md" }];
+  const unfolded = [
+    { text: "A &lt;disk> is full", link: "/b/c.md" },
+    { text: "More", items: [{ link: "/b/d.md" }] },
+  ];
   expect(sidebarOf(tree)).toMatchObject([
     { text: "Use", items: [{ text: "One", link: "/a.md" }] },
     { text: "Run", items: [{ text: "All", link: "/b/README.md", items: unfolded }] },
   ]);
+});
+
+it("a page that is three links away from the README is reported", () => {
+  const tree = treeOf({
+    "README.md": "[a](docs/a.md#top)",
+    "docs/a.md": "[b](b.md)",
+    "docs/b.md": "[c](c.md)",
+    "docs/c.md": "",
+  });
+  expect(distantPages(tree)).toEqual([expect.stringMatching(/^docs\/c\.md: over two links/)]);
 });
 
 it.each([

@@ -7,6 +7,7 @@ import { preview } from "vite";
 import { readTree, ROOT } from "#hack/scripts/runner/tree.ts";
 
 import { buildSite } from "./build.ts";
+import { distantPages } from "./depth.ts";
 
 function parsePort(text: string): number {
   if (/^\d+$/.test(text) && Number(text) <= 65_535) return Number(text);
@@ -20,7 +21,9 @@ const { check, port } = new Command("npm run docs --")
   .parse()
   .opts<{ check: boolean; port: number }>();
 
-const { folder, problems } = await buildSite(readTree(), join(ROOT, ".build", "docs"));
+const tree = readTree();
+const { folder, problems: ofSite } = await buildSite(tree, join(ROOT, ".build", "docs"));
+const problems = [...ofSite, ...distantPages(tree)];
 for (const problem of problems) console.error(problem);
 if (check) process.exitCode = problems.length === 0 ? 0 : 1;
 else {

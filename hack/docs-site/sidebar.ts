@@ -1,5 +1,6 @@
 // The sidebar, read from the index: a group for each heading of level 2, and an entry for each link
-// below it. A link to the README of a folder of docs/ unfolds into the pages that it lists.
+// below it. A link to the README of a folder of docs/ unfolds into the pages that it lists,
+// grouped by its own headings.
 import { posix } from "node:path";
 
 import type { Tree } from "#hack/scripts/runner/tree.ts";
@@ -37,17 +38,25 @@ export function sidebarOf(tree: Tree): readonly SidebarItem[] {
 function entryOf(tree: Tree, text: string, path: string): SidebarItem {
   const entry = { text: labelOf(text), link: addressOf(path) };
   if (!/^docs\/.+\/README\.md$/.test(path)) return entry;
-  const folder = posix.dirname(path);
-  const linked = targetsOf(tree.read(path).toString()).flatMap(
-    (target) => linkedPathOf(path, target) ?? [],
-  );
-  const items = [...new Set(linked)]
-    .filter((page) => page.startsWith(`${folder}/`) && page.endsWith(".md") && page !== path)
+  const [top = "", ...sections] = tree.read(path).toString().split(/^## /m);
+  const groups = sections.flatMap((section) => {
+    const [heading = ""] = section.split("\n");
+    const items = pagesIn(tree, path, section);
+    return items.length === 0 ? [] : [{ text: labelOf(heading), items, collapsed: true }];
+  });
+  return { ...entry, items: [...pagesIn(tree, path, top), ...groups], collapsed: true };
+}
+
+/** The pages of a README's folder to which this part of it links. */
+function pagesIn(tree: Tree, readme: string, markdown: string): readonly SidebarItem[] {
+  const folder = posix.dirname(readme);
+  const linked = targetsOf(markdown).flatMap((target) => linkedPathOf(readme, target) ?? []);
+  return [...new Set(linked)]
+    .filter((page) => page.startsWith(`${folder}/`) && page.endsWith(".md") && page !== readme)
     .map((page) => {
       const title = titleOf(tree.read(page).toString()) ?? posix.basename(page);
       return { text: labelOf(title), link: addressOf(page) };
     });
-  return { ...entry, items, collapsed: true };
 }
 
 function labelOf(text: string): string {

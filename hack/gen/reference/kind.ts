@@ -15,7 +15,7 @@ import {
 import { escaped, page, prose, table } from "./markdown.ts";
 
 const INTRODUCTION =
-  "[Kinds](../../kinds.md) explains the behaviour that spans several fields. A type that is " +
+  "[Concepts](../../concepts.md#kinds) explains how the kinds work together. A type that is " +
   "marked Kubernetes may lack some fields of its original; `kubectl explain` lists its fields.";
 
 /** The page of a CustomResourceDefinition, for the version that is stored. */

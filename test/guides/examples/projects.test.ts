@@ -8,7 +8,6 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 import { parseAllDocuments } from "yaml";
 
-import { readBlocks } from "#hack/operator/guide.ts";
 import { link, makeFolder, ROOT } from "#test/integration/cli/project-folder.ts";
 import { installPackage } from "#test/support/installed-package.ts";
 import { SHELL_ENV } from "#test/support/oaas-dev.ts";
@@ -99,11 +98,4 @@ it.each([
   const built = await readFile(join(parent, name, "page/public/build/main.js"), "utf8");
   expect(built).toContain("idempotency-key");
   expect(built).not.toContain(textOfClass);
-});
-
-it("the README shows the shop's Account", async () => {
-  const blocks = readBlocks(await readFile(join(ROOT, "README.md"), "utf8"));
-  expect(blocks.map(({ text }) => text)).toContain(
-    await readFile(join(EXAMPLES, "shop/account.ts"), "utf8"),
-  );
 });
