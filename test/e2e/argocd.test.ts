@@ -13,6 +13,7 @@ import { check } from "#hack/cluster/run.ts";
 import { git, startArgoCd, type ApplicationStatus } from "./support/argocd.ts";
 import { condition, eventually, Kube, type AnyObject } from "./support/kube.ts";
 import { orLogs } from "./support/own-cluster.ts";
+import { followPage } from "./support/page.ts";
 import { ReleaseCluster, VERSION } from "./support/release-cluster.ts";
 import { openGuide } from "./support/runbook.ts";
 
@@ -163,6 +164,23 @@ it("deploys a class with an import, and its next version, from the printed manif
         (await add(randomUUID())) === String(step) ? true : undefined,
       );
     }
+  });
+});
+
+it("takes over the tutorial's package by the tutorial's commands", async () => {
+  const cwd = join(world.folder, "tutorial");
+  const clone = join(cwd, "platform");
+  await git(world.folder, "config", "receive.denyCurrentBranch", "updateInstead");
+  await git(world.folder, "clone", ".", clone);
+  await git(clone, "config", "user.name", "test");
+  await git(clone, "config", "user.email", "test@example.com");
+  await git(clone, "config", "commit.gpgSign", "false");
+  await orLogs(world.cluster, async () => {
+    // The suite `quickstart` runs the other steps, whose output is that of the local cluster.
+    const runs = (section: string): boolean => /Apply it|Call it|Argo CD/.test(section);
+    await followPage("docs/guides/first-package.md", { kube: argo.in("default"), cwd, runs });
+    const gateway = await world.gateway();
+    expect((await gateway.invokeOn("tickets.Queue", "bakery", "take", "null")).text).toBe("3");
   });
 });
 

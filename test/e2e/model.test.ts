@@ -14,6 +14,7 @@ import type { ClassRuntime, OdgmCollection, OPackage } from "#api/oaas/v1alpha1/
 import type { Answer } from "./support/gateway.ts";
 import { condition, eventually, waitCondition } from "./support/kube.ts";
 import { loadProbeImage, ROOT } from "./support/model/probe-image.ts";
+import { followPage, openReader } from "./support/page.ts";
 import { openWorld, type World } from "./support/world.ts";
 
 const NAMESPACE = "e2e-model";
@@ -295,3 +296,8 @@ describe("an edit", () => {
     );
   }, 120_000);
 });
+
+it("the examples of the guide to packages print what it shows", async () => {
+  await using reader = await openReader(`${NAMESPACE}-guide`);
+  await followPage("docs/guides/packages.md", reader);
+}, 900_000);

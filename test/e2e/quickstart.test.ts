@@ -1,5 +1,5 @@
 // Tests the main use case: a package is applied, its functions answer through the gateway, and its
-// data survives.
+// data survives. The README and the tutorial are followed as written.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { LABELS } from "#api/meta/index.ts";
@@ -7,6 +7,7 @@ import { LABELS } from "#api/meta/index.ts";
 import { openWorld, type World } from "./support/world.ts";
 import { eventually, waitCondition } from "./support/kube.ts";
 import { classOf, packageYaml } from "./support/package.ts";
+import { followPage, openReader } from "./support/page.ts";
 
 const NAME = "basic";
 const CLASS = classOf(NAME);
@@ -59,6 +60,21 @@ describe("functions", () => {
       }
     }
   });
+});
+
+describe("pages", () => {
+  it.concurrent("the README's commands print what it shows, and its snippets are valid", async () => {
+    await using reader = await openReader("e2e-quickstart-readme");
+    await followPage("README.md", reader);
+    await reader.kube.run("apply", "--server-side", "--dry-run=server", "-f", reader.cwd);
+  }, 600_000);
+
+  it.concurrent("the tutorial's commands print what it shows", async () => {
+    await using reader = await openReader("e2e-quickstart-tutorial");
+    // The suite `argocd` runs the step that needs Argo CD.
+    const runs = (section: string): boolean => !section.includes("Argo CD");
+    await followPage("docs/guides/first-package.md", { ...reader, runs });
+  }, 600_000);
 });
 
 describe("data", () => {

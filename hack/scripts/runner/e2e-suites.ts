@@ -57,6 +57,7 @@ const RUNBOOKS = [
   "docs/runbooks/member-lost-its-data.md",
   "docs/runbooks/restore-after-namespace-deletion.md",
 ];
+const TUTORIAL = "docs/guides/first-package.md";
 const CLASSES = ["workloads/runner", "workloads/sdk/classes"];
 
 /**
@@ -78,8 +79,8 @@ export const SHORT_E2E: readonly E2eSuite[] = [
   {
     name: "quickstart",
     minutes: 1.5,
-    images: [...PLATFORM, ...FUNCTIONS],
-    about: [...OPERATOR, ...GRID],
+    images: [...PLATFORM, ...FUNCTIONS, ...CODE],
+    about: [...OPERATOR, ...GRID, "README.md", TUTORIAL],
   },
   { name: "raft", minutes: 1.5, images: DATA, about: GRID },
   { name: "mst", minutes: 0.5, images: DATA, isNamespaced: true, about: GRID },
@@ -260,7 +261,12 @@ const OTHERS: readonly E2eSuite[] = [
     minutes: 2,
     images: DATA,
     isNamespaced: true,
-    about: ["hack/convert", "controllers/opackage", "workloads/odgm/invoke"],
+    about: [
+      "hack/convert",
+      "controllers/opackage",
+      "workloads/odgm/invoke",
+      "docs/guides/packages.md",
+    ],
   },
   {
     name: "oaas",
@@ -355,7 +361,7 @@ const OTHERS: readonly E2eSuite[] = [
     name: "argocd",
     minutes: 3.5,
     images: [...PLATFORM, ...FUNCTIONS, ...CODE],
-    about: ["config/argocd", "docs/guides/argocd.md"],
+    about: ["config/argocd", "docs/guides/argocd.md", TUTORIAL],
     cluster: "own",
   },
   {

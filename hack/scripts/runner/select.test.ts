@@ -294,7 +294,7 @@ it.each([
 });
 
 it.each([
-  { args: ["quickstart"], has: "fn-echo", lacks: ["csi-driver", "ost", "runner", "s3"] },
+  { args: ["quickstart"], has: "fn-echo", lacks: ["csi-driver", "ost", "s3"] },
   { args: ["claim", "s3"], has: "csi-driver", lacks: ["odgm", "s3"] },
   { args: ["raft", "-t", "dies"], has: "csi-driver", lacks: ["s3"] },
   { args: ["all"], has: "csi-driver", lacks: ["embedded"] },
