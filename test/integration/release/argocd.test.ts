@@ -111,6 +111,18 @@ describe("health", () => {
     expect(Object.keys(scripts)).toEqual(expect.arrayContaining(kinds));
   });
 
+  it.each([
+    [{ sync: { status: "OutOfSync" } }, "Progressing"],
+    [{ sync: { status: "Synced" }, operationState: { phase: "Running" } }, "Progressing"],
+    [{ sync: { status: "Synced" } }, "Healthy"],
+    [{ sync: { status: "OutOfSync" }, history: [{ id: 0 }] }, "Healthy"],
+  ])("of an automated Application that is Healthy with %j is %s", async (rest, want) => {
+    const spec = { syncPolicy: { automated: { selfHeal: true } } };
+    const status = { health: { status: "Healthy" }, ...rest };
+    const application = { apiVersion: "argoproj.io/v1alpha1", kind: "Application", spec, status };
+    expect(await healthOf(application)).toMatch(new RegExp(`^${want}`));
+  });
+
   it("of an Application is what Argo CD has found", async () => {
     const application = { apiVersion: "argoproj.io/v1alpha1", kind: "Application" };
     const status = { health: { status: "Degraded", message: "a pod fails" } };
