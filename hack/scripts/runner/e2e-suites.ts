@@ -359,7 +359,7 @@ const OTHERS: readonly E2eSuite[] = [
   },
   {
     name: "argocd",
-    minutes: 3.5,
+    minutes: 4,
     images: [...PLATFORM, ...FUNCTIONS, ...CODE],
     about: ["config/argocd", "docs/guides/argocd.md", TUTORIAL],
     cluster: "own",
