@@ -100,7 +100,8 @@ function stampWrites(
 
 /**
  * An older operator let the claims go with their StatefulSet. Kubernetes takes its reference only
- * from claims that have a pod, so a changed policy is not enough.
+ * from claims that have a pod, so a changed policy is not enough. The claims come first: a pass
+ * that applies the StatefulSet makes its patch conflict, which skips all later writes.
  */
 function detachWrites({ set, claims }: ObservedStores): readonly DataWrite[] {
   if (set === undefined) return [];
@@ -112,5 +113,5 @@ function detachWrites({ set, claims }: ObservedStores): readonly DataWrite[] {
     if (others.length === ownerReferences.length) return [];
     return [patchWrite(claim, { "/metadata/ownerReferences": others })];
   });
-  return [...(isDeleting ? [patchWrite(set, policy)] : []), ...freed];
+  return [...freed, ...(isDeleting ? [patchWrite(set, policy)] : [])];
 }

@@ -245,6 +245,32 @@ describe.each([
   });
 });
 
+it("one pass after an upgrade protects a claim without a pod", () =>
+  run(COLLECTIONS, { A: DELETE }, async (s) => {
+    s.git.isDisabled = true;
+    s.git.apply();
+    await s.pass();
+    becomeReleased(s.world);
+    // An apply removes the record's owner, but not one that `becomeReleased` has patched in.
+    s.patchAll(KINDS.ConfigMap, { metadata: { ownerReferences: null } });
+    s.git.setPolicy("Retain");
+    // The pass ends with the status for that edit.
+    const statusOf = () => JSON.stringify(all(s.server, COLLECTIONS)[0]?.status);
+    let before: string | undefined = statusOf();
+    s.server.storage.subscribe(() => {
+      if (before === undefined || statusOf() === before) return;
+      before = undefined;
+      s.stopOperators();
+    });
+    await s.startOperator();
+    expect(before).toBeUndefined();
+    s.git.delete();
+    await s.pass();
+    expect(s.names(KINDS.PersistentVolumeClaim)).toHaveLength(1);
+    await s.startOperator();
+    await s.expectDataBack();
+  }));
+
 describe("a removed deployment", () => {
   const test = (name: string, script: (scene: Scene) => Promise<void>): void =>
     it(name, () => run(PACKAGES, { A: DELETE }, script));
