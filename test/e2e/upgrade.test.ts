@@ -1,8 +1,9 @@
 // Installs a former release from its own commit, fills it and puts it under write load. Then
 // upgrades to this release with the commands of the guide, rolls back, and upgrades again.
-// If the former release has call format 2, some classes take it before the operator begins to
-// defer new formats. So formats 1 and 2 go through the upgrade and the rollback, and both
-// switch to the newest in the second upgrade. Workflows of format 2 wait through all of it.
+// Some classes take the former release's newest call format before the operator begins to defer
+// new formats. So that format and format 1 go through the upgrade and the rollback, and both
+// are the newest after the second upgrade. Workflows wait through all of it.
+// Small packages under Delete are retained, erased and added again between these steps.
 // OAAS_UPGRADE_FROM names another commit to start from.
 import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
@@ -13,11 +14,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { parseAllDocuments } from "yaml";
 
-import {
-  CALL_FORMAT,
-  FIRST_CALL_FORMAT,
-  SECOND_CALL_FORMAT,
-} from "#api/workload/oaas/calls/call-format.ts";
+import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { deploymentsIn, substituteImages } from "#hack/scripts/deploy/deploy.ts";
@@ -39,6 +36,7 @@ import { openOwnCluster, orLogs } from "./support/own-cluster.ts";
 import { PendingTransfers } from "./support/pending-transfers.ts";
 import { RetryingClient } from "./support/retrying-client.ts";
 import { openGuide } from "./support/runbook.ts";
+import { SmallPackage } from "./support/small-package.ts";
 import { addTargets } from "./support/targets.ts";
 import { Traffic } from "./support/traffic.ts";
 import { PLEDGING_SOURCE, WaitingWorkflows } from "./support/waiting-workflows.ts";
@@ -67,7 +65,9 @@ const BYTES = Buffer.from(Array.from({ length: 100_000 }, (_, at) => (at * 31) %
 let cluster: Cluster;
 let folder: string;
 let former: ReleaseAt;
-/** True if the former release has call format 2, and with it the flag that defers it. */
+/** The newest call format of the former release. */
+let formerFormat: number;
+/** True if the former release has several call formats, and so the flag that defers them. */
 let canDefer: boolean;
 let world: World;
 let gateway: GatewayClient;
@@ -76,6 +76,10 @@ let traffic: Traffic | undefined;
 let transfers: PendingTransfers | undefined;
 /** Undefined if the former release has no workflows, which came with call format 2. */
 let workflows: WaitingWorkflows | undefined;
+/** A package under Delete that runs through the upgrade and the rollback. */
+let running: SmallPackage;
+/** Packages under Delete that this release erases: a halted one, and a grid if possible. */
+let erased: readonly SmallPackage[];
 const clients = new Map<string, RetryingClient>();
 
 const say = (line: string): void => void process.stderr.write(`upgrade: ${line}\n`);
@@ -88,8 +92,17 @@ beforeAll(async () => {
   await loadAsVersion(images, FORMER_VERSION);
   await loadAsVersion(current, VERSION);
   former = { root, images: images.map((image) => ({ ...image, tag: FORMER_VERSION })) };
-  canDefer = existsSync(join(root, "api/workload/oaas/calls/call-format.ts"));
+  formerFormat = await callFormatIn(root);
+  canDefer = formerFormat > FIRST_CALL_FORMAT;
 }, 1_200_000);
+
+async function callFormatIn(root: string): Promise<number> {
+  const path = join(root, "api/workload/oaas/calls/call-format.ts");
+  if (!existsSync(path)) return FIRST_CALL_FORMAT;
+  const [, format] = /const CALL_FORMAT = (\d+)/.exec(await readFile(path, "utf8")) ?? [];
+  if (format === undefined) throw new Error(`${path} does not state CALL_FORMAT`);
+  return Number(format);
+}
 
 /** The images of a release share one tag: an operator derives the other images from its own. */
 async function loadAsVersion(images: readonly BuiltImage[], version: string): Promise<void> {
@@ -183,9 +196,9 @@ async function hasCallFormat(
   });
 }
 
-/** Lets the former release give the early classes format 2, and defer it for all others. */
+/** Lets the former release give the early classes its newest format, and defer it for all others. */
 async function deferFromNowOn(): Promise<void> {
-  await hasCallFormat(EARLY, SECOND_CALL_FORMAT);
+  await hasCallFormat(EARLY, formerFormat);
   await installFormer([DEFER]);
   // This request for the first format shows that an operator with the flag leads. The data keeps
   // its format.
@@ -306,8 +319,33 @@ it("the former release is installed, filled and put under load", async () => {
   });
 });
 
-/** Installs this release by the commands of the guide, with these further flags of the operator. */
-async function upgrade(flags: readonly string[]): Promise<void> {
+it("the former release gives the data of packages under Delete to the garbage collector", async () => {
+  await orLogs(cluster, async () => {
+    const hasGrids = existsSync(pathInRelease(former.root, "api/workload/oaas/programs/grid.ts"));
+    const halted = new SmallPackage(world, "halted");
+    running = new SmallPackage(world, "running");
+    erased = hasGrids ? [halted, new SmallPackage(world, "shared", "main")] : [halted];
+    await forEach([running, ...erased], async (one) => {
+      await one.deploy();
+      await one.put("old");
+      if (one === halted) await one.halt();
+      expect(await one.isRecordOwned()).toBe(true);
+    });
+  });
+});
+
+async function forEach(
+  packages: readonly SmallPackage[],
+  act: (one: SmallPackage) => Promise<void>,
+): Promise<void> {
+  await Promise.all(packages.map(act));
+}
+
+/**
+ * Installs this release by the commands of the guide, with these further flags of the operator.
+ * `meanwhile` begins as soon as the manifests are applied.
+ */
+async function upgrade(flags: readonly string[], meanwhile?: () => Promise<void>): Promise<void> {
   const out = join(folder, "release");
   await rm(out, { recursive: true, force: true });
   await writeRelease(ROOT, { version: VERSION, registry: REPOSITORY_HOST, out });
@@ -315,20 +353,35 @@ async function upgrade(flags: readonly string[]): Promise<void> {
   const manifests = withFlags(await readFile(path, "utf8"), flags);
   await writeFile(path, manifests);
   await (await openGuide("upgrade", cluster, folder)).run("kubectl apply");
-  await rolledOut(manifests);
+  await Promise.all([rolledOut(manifests), meanwhile?.()]);
   await settled(["odgm", "ost"].map((name) => ({ name, tag: VERSION })));
 }
 
 it("this release goes over it by the commands of the guide, and defers new formats", async () => {
   await orLogs(cluster, async () => {
-    await upgrade([DEFER]);
+    await upgrade([DEFER], () =>
+      forEach([running, ...erased], async (one) => {
+        await one.retainAfterFirstPass();
+        await one.deploy();
+      }),
+    );
     await served("upgraded");
     await transfers?.begin();
     await workflows?.begin();
-    await hasCallFormat(EARLY, canDefer ? SECOND_CALL_FORMAT : FIRST_CALL_FORMAT);
+    await hasCallFormat(EARLY, formerFormat);
     await hasCallFormat(DEFERRED, FIRST_CALL_FORMAT);
     await hasEverything();
     say(`\n${await world.kube.run("get", "oaas,rawstor", "-A")}`);
+  });
+});
+
+it("Retain right after the first pass has kept the data, and Delete erases it", async () => {
+  await orLogs(cluster, async () => {
+    await forEach([running, ...erased], async (one) => {
+      expect(await one.found(["old"])).toEqual(["old"]);
+      expect(await one.hasFinalizer()).toBe(true);
+    });
+    await forEach(erased, (one) => one.erase());
   });
 });
 
@@ -338,6 +391,17 @@ it("the former release comes back, and resumes the workflows of both releases", 
     await settled(former.images);
     await served("rolled back");
     await workflows?.finishHalf();
+  });
+});
+
+it("the former release deletes a package under Delete, and serves erased classes anew", async () => {
+  await orLogs(cluster, async () => {
+    const addAgain = async (one: SmallPackage): Promise<void> => {
+      await one.deploy();
+      await one.put("new");
+      expect(await one.found(["old", "new"])).toEqual(["new"]);
+    };
+    await Promise.all([running.erase(), forEach(erased, addAgain)]);
   });
 });
 
@@ -358,6 +422,7 @@ it("nothing that was acknowledged is lost", async () => {
   await orLogs(cluster, async () => {
     await stopLoad();
     await hasEverything();
+    await forEach(erased, async (one) => expect(await one.found(["old", "new"])).toEqual(["new"]));
     await traffic?.check();
     say(`one history: ${traffic?.summary()}`);
     // A retried call may have counted although its answer was lost.

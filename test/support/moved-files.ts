@@ -6,6 +6,7 @@ import { join } from "node:path";
 const FORMER_PATHS: Readonly<Record<string, string>> = {
   "api/workload/oaas/calls/durable.ts": "api/workload/durable.ts",
   "api/workload/oaas/programs/gateway.ts": "api/workload/gateway.ts",
+  "api/workload/oaas/programs/grid.ts": "api/workload/grid.ts",
   "api/workload/oaas/programs/odgm.ts": "api/workload/odgm.ts",
   "api/workload/rawstor/volume/volume-access.ts": "api/workload/volume-access.ts",
   "test/conformance/odgm/support/durable-bed.ts": "test/conformance/odgm/durable-bed.ts",

@@ -16,7 +16,7 @@ const ROOT = join(import.meta.dirname, "..", "..");
 const BUILD_MS = 900_000;
 
 /** The revision that the upgrade test begins with: the latest release by default. */
-export const UPGRADE_FROM = process.env["OAAS_UPGRADE_FROM"] ?? ("7ae96462" satisfies Release);
+export const UPGRADE_FROM = process.env["OAAS_UPGRADE_FROM"] ?? ("e8df070d" satisfies Release);
 
 /** Files and images of one commit. */
 export interface ReleaseAt {

@@ -1,4 +1,4 @@
-// Streams of calls through three data pods, a gateway and a runner, also beside the last release.
+// Streams of calls through three data pods, a gateway and a runner, also beside older releases.
 import { join } from "node:path";
 
 import { afterAll, afterEach, beforeAll, expect, it } from "@jest/globals";
@@ -64,8 +64,8 @@ afterAll(async () => {
   removeBundles();
 });
 
-async function start(older?: "odgm" | "gateway") {
-  const main = older && join(await sourcesAt(UPGRADE_FROM), "workloads", older, "main.ts");
+async function start(older?: "odgm" | "gateway", release = UPGRADE_FROM) {
+  const main = older && join(await sourcesAt(release), "workloads", older, "main.ts");
   const kept = new Kept(scratch());
   kept.clear();
   const state = {
@@ -139,10 +139,16 @@ it(
   PATIENCE_MS,
 );
 
-it.each(["odgm", "gateway"] as const)(
-  "streams are whole with the %s of the last release",
-  async (older) => {
-    const finish = await follow((await start(older)).cluster);
+// 7ae96462 is the last release that polls each stream by itself.
+it.each([
+  ["odgm", "7ae96462"],
+  ["gateway", "7ae96462"],
+  ["odgm", UPGRADE_FROM],
+  ["gateway", UPGRADE_FROM],
+] as const)(
+  "streams are whole with the %s of %s",
+  async (older, release) => {
+    const finish = await follow((await start(older, release)).cluster);
     expect(await finish()).toEqual(
       IDS.map((id) => [...wordsOf("first", id), ...wordsOf("second", id)]),
     );

@@ -17,7 +17,7 @@ beforeAll(async () => {
 
 afterAll(() => api?.close(), 60_000);
 
-it.each([...new Set([...RELEASES, "e8df070d"])])(
+it.each(RELEASES)(
   "the samples of %s are accepted and stored as written",
   async (release) => {
     const files = await filesAt(release, "config/samples", ".yaml");

@@ -8,7 +8,7 @@ import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { InvocationState } from "#api/gen/oaas-invocation_pb.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { KEY_NAMESPACE_HEADER } from "#api/workload/oaas/calls/derived-keys.ts";
-import { LATER_RELEASES } from "#test/support/releases.ts";
+import { LATER_RELEASES, type Release } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 
@@ -18,6 +18,9 @@ import { COLLECTION, options } from "../../odgm/support/members.ts";
 import { clearAll, scratch } from "../../odgm/support/odgm-process.ts";
 import { clockAfter, unpack } from "./archives.ts";
 import { CALLS_SHAPE, moveFunctions } from "./calls.ts";
+
+/** Their pending calls may ask for any result again, so a restore keeps even the expired ones. */
+const BEFORE_FORMAT_3: readonly Release[] = ["28b0dd5a", "7ae96462"];
 
 let shop: DurableBed;
 let folder: string;
@@ -78,7 +81,9 @@ it.each(LATER_RELEASES)("a backup of %s is resumed elsewhere nine days later", a
     const place = { cluster: "c", namespace: "drill" };
     const report = await shop.bed.run(source, { restore: 1, place, storedCalls: "Paused" });
     expect(report).toMatchObject({ kind: "done", objects: 1 });
-    expect((await shop.status("Paid", "paid-1")).state).toBe(InvocationState.DONE);
+    const paid = shop.status("Paid", "paid-1");
+    if (BEFORE_FORMAT_3.includes(release)) expect((await paid).state).toBe(InvocationState.DONE);
+    else await expect(paid).rejects.toThrow("its record has expired");
     const isResumed = async () =>
       (await client.resumeCalls({ clsId: COLLECTION }, options)).paused === 0;
     await waitUntil(isResumed, eventually("the end of the pause"));

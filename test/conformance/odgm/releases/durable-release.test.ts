@@ -62,29 +62,33 @@ describe.each(["Basic", "Raft"] as const)("a %s partition with a durable call", 
     120_000,
   );
 
-  it("is continued by 7ae96462, and then by this release", async () => {
-    const former = join(await sourcesAt("7ae96462"), "workloads", "odgm", "main.ts");
-    const program = { main: ODGM_MAIN };
-    const shop = await DurableBed.start(
-      { shardType, ...ONE, callFormat: SECOND_CALL_FORMAT },
-      program,
-    );
-    try {
-      await shop.call("cart", { key: "r-1", headers: ASYNC });
-      await (await shop.fn.attempt("cart", 1)).record(shop.address(), "charge", "receipt");
-      program.main = former;
-      await shop.strike(0);
-      const second = await shop.fn.attempt("cart", 2);
-      expect(await second.steps(shop.address())).toEqual({ charge: "receipt" });
-      await second.record(shop.address(), "ship", "parcel");
-      program.main = ODGM_MAIN;
-      await shop.strike(0);
-      const third = await shop.fn.attempt("cart", 3);
-      expect(await third.steps(shop.address())).toEqual({ charge: "receipt", ship: "parcel" });
-    } finally {
-      shop.close();
-    }
-  }, 120_000);
+  it.each([
+    ["7ae96462", SECOND_CALL_FORMAT],
+    ["e8df070d", CALL_FORMAT],
+  ])(
+    "is continued by %s (callFormat %d), and then by this release",
+    async (commit, callFormat) => {
+      const former = join(await sourcesAt(commit), "workloads", "odgm", "main.ts");
+      const program = { main: ODGM_MAIN };
+      const shop = await DurableBed.start({ shardType, ...ONE, callFormat }, program);
+      try {
+        await shop.call("cart", { key: "r-1", headers: ASYNC });
+        await (await shop.fn.attempt("cart", 1)).record(shop.address(), "charge", "receipt");
+        program.main = former;
+        await shop.strike(0);
+        const second = await shop.fn.attempt("cart", 2);
+        expect(await second.steps(shop.address())).toEqual({ charge: "receipt" });
+        await second.record(shop.address(), "ship", "parcel");
+        program.main = ODGM_MAIN;
+        await shop.strike(0);
+        const third = await shop.fn.attempt("cart", 3);
+        expect(await third.steps(shop.address())).toEqual({ charge: "receipt", ship: "parcel" });
+      } finally {
+        shop.close();
+      }
+    },
+    120_000,
+  );
 });
 
 it.each(RELEASES)(

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import { SECOND_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
+import { CALL_FORMAT, SECOND_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import { sourcesAt } from "#test/support/release-at.ts";
 import { RELEASES } from "#test/support/releases.ts";
@@ -61,6 +61,7 @@ async function replaceEach(release: string): Promise<void> {
 describe.each([
   ...RELEASES.map((commit) => [commit, 0] as const),
   ["7ae96462", SECOND_CALL_FORMAT] as const,
+  ["e8df070d", CALL_FORMAT] as const,
 ])("members that began on %s with callFormat %d", (commit, callFormat) => {
   beforeAll(async () => {
     former = join(await sourcesAt(commit), "workloads", "odgm", "main.ts");
