@@ -333,7 +333,8 @@ spec:
                       type: object
                       properties:
                         class:
-                          description: "StorageClass of the claims. Default: the cluster's default."
+                          description: "StorageClass of the claims. It can change until a claim is bound. Default: the
+                            cluster's default."
                           type: string
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           maxLength: 253
@@ -345,8 +346,9 @@ spec:
                             - Volume
                             - Memory
                         size:
-                          description: "Volume: size of each data pod's claim; can only grow. Memory: limit per data pod; a
-                            change recreates the pods. Default 1Gi."
+                          description: "Volume: minimum size of each data pod's claim; smaller claims grow, larger ones are
+                            kept. Memory: limit per data pod; a change recreates the pods. Default
+                            1Gi."
                           anyOf:
                             - type: integer
                             - type: string
@@ -3206,7 +3208,8 @@ spec:
                       type: object
                       properties:
                         class:
-                          description: "StorageClass of the claims. Default: the cluster's default."
+                          description: "StorageClass of the claims. It can change until a claim is bound. Default: the
+                            cluster's default."
                           type: string
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           maxLength: 253
@@ -3218,8 +3221,9 @@ spec:
                             - Volume
                             - Memory
                         size:
-                          description: "Volume: size of each data pod's claim; can only grow. Memory: limit per data pod; a
-                            change recreates the pods. Default 1Gi."
+                          description: "Volume: minimum size of each data pod's claim; smaller claims grow, larger ones are
+                            kept. Memory: limit per data pod; a change recreates the pods. Default
+                            1Gi."
                           anyOf:
                             - type: integer
                             - type: string

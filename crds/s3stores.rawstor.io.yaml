@@ -353,8 +353,8 @@ spec:
                             - rule: has(self.claim) != has(self.s3)
                               message: set exactly one of claim, s3
                     size:
-                      description: "Size of each claim: three times the index, at least 16Mi. It can only grow. Default
-                        10Gi."
+                      description: "Minimum size of each claim: three times the index, at least 16Mi. Larger claims are
+                        kept. Default 10Gi."
                       anyOf:
                         - type: integer
                         - type: string
@@ -378,7 +378,8 @@ spec:
                       pattern: ^([a-z0-9][-a-z0-9.]{0,252}/)?[A-Za-z0-9][-A-Za-z0-9_.]{0,62}$
                       maxLength: 317
                     storageClassName:
-                      description: "StorageClass of its claims. Immutable. Default: that of other OdgmCollections."
+                      description: "StorageClass of its claims. It can change until a claim is bound. Default: that of
+                        other OdgmCollections."
                       type: string
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
@@ -599,16 +600,6 @@ spec:
                     oldSelf.policy.encryption.secretRef.key : 'key')"
                   message: "policy.encryption.secretRef.key is immutable: copy the objects into a new store"
                   fieldPath: .policy.encryption.secretRef.key
-                - rule: "(has(self.index) && has(self.index.storageClassName) ? self.index.storageClassName : '') ==
-                    (has(oldSelf.index) && has(oldSelf.index.storageClassName) ?
-                    oldSelf.index.storageClassName : '')"
-                  message: "index.storageClassName is immutable: claims cannot change their StorageClass"
-                  fieldPath: .index.storageClassName
-                - rule: "quantity(string((has(self.index) && has(self.index.size) ? self.index.size :
-                    '10Gi'))).compareTo(quantity(string((has(oldSelf.index) &&
-                    has(oldSelf.index.size) ? oldSelf.index.size : '10Gi')))) >= 0"
-                  message: "index.size cannot shrink: claims only grow (default 10Gi)"
-                  fieldPath: .index.size
             status:
               description: "Observed state. Conditions: Ready, DataReady, Redundant, Recoverable, BackedUp,
                 Restored, PassphraseChanged."

@@ -38,6 +38,10 @@ export const CONNECTIONS_FAILING = "ConnectionsFailing";
 export const CLOCK_SKEWED = "ClockSkewed";
 /** OPackage, ClassRuntime, OdgmCollection, only while true: an index cannot answer queries yet. */
 export const INDEX_PENDING = "IndexPending";
+/** OPackage, ClassRuntime, OdgmCollection, only while true: a volume is below `storage.size`. */
+export const STORAGE_GROWING = "StorageGrowing";
+/** OPackage, ClassRuntime, OdgmCollection, only while true: a claim exceeds `storage.size`. */
+export const STORAGE_OVERSIZED = "StorageOversized";
 /** OPackage and ClassRuntime, only while true: calls are stored in a former release's format. */
 export const UPGRADE_PENDING = "UpgradePending";
 

@@ -98,6 +98,8 @@ export const ANNOTATIONS = {
   /** On a StatefulSet during such a move: the spare's ordinal, and the emptied claim's uid. */
   spareMember: "oaas.io/spare-member",
   replacedClaim: "oaas.io/replaced-claim",
+  /** On the StatefulSet of data pods: the size and the StorageClass with which it was made. */
+  askedClaim: "oaas.io/asked-claim",
   /** On the StatefulSet of data pods: `spread: Hard` would keep a pod from its volume. */
   spreadRelaxed: "oaas.io/spread-relaxed",
   /** On the pods of targets: the pods that have the label `vacated`, separated by commas. */

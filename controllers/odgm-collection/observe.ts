@@ -33,6 +33,7 @@ import { wantedOrdinals } from "./plan/ordinals.ts";
 import { collectionIdentity } from "./plan/san.ts";
 import { CERTIFICATE_ANNOTATIONS, type CollectionPort } from "./port.ts";
 import { podSelector, type CollectionDefaults } from "./render.ts";
+import { parseAskedClaim } from "./render/claim-template.ts";
 import { SiteMemory } from "./site-memory.ts";
 
 /** The controller's own kind. */
@@ -50,6 +51,7 @@ export async function observe(
     requireCollectionRules,
     protectRetainedData,
     allowedPodSettings,
+    storageClass: defaultClass,
   }: Pick<
     CollectionDefaults,
     | "systemNamespace"
@@ -58,6 +60,7 @@ export async function observe(
     | "requireCollectionRules"
     | "protectRetainedData"
     | "allowedPodSettings"
+    | "storageClass"
   >,
   memory = new SiteMemory(),
 ): Promise<ObservedShared | undefined> {
@@ -78,6 +81,7 @@ export async function observe(
     needsRules: requireCollectionRules === true && needsRules(found, reader),
     protectRetainedData,
     allowedPodSettings,
+    defaultClass,
     // In a grid, each class has an address of its own.
     isAddressElsewhere: gridOf === undefined && isAddressElsewhere(found, reader, systemNamespace),
   };
@@ -298,6 +302,9 @@ function observeSet(set: Live<StatefulSet>, collection: Live<OdgmCollection>): O
   const { [ANNOTATIONS.spareMember]: spare, [ANNOTATIONS.replacedClaim]: replacedClaim } =
     set.metadata.annotations ?? {};
   return {
+    uid: set.metadata.uid,
+    createdAt: set.metadata.creationTimestamp,
+    ...parseAskedClaim(set.metadata.annotations),
     replicas: set.spec?.replicas ?? 1,
     ...(firstOrdinal === undefined ? {} : { firstOrdinal }),
     ...(claimSize === undefined ? {} : { claimSize }),
@@ -325,7 +332,7 @@ function observeClaim(claim: Live<PersistentVolumeClaim>, reader: Reader): Obser
     size: claim.spec?.resources?.requests?.["storage"] ?? "",
     ...(capacity === undefined ? {} : { capacity }),
     storageClass,
-    expandable: mayExpand(storageClass, reader),
+    ...observeProvisioning(claim, reader),
     ...(resizing === undefined ? {} : { resizing }),
     deleting: claim.metadata.deletionTimestamp !== undefined,
     ...(claim.metadata.annotations?.[ANNOTATIONS.move] === "true" ? { isToMove: true } : {}),
@@ -340,10 +347,20 @@ const RESIZE_CONDITIONS: ReadonlySet<string> = new Set([
   "NodeResizeError",
 ]);
 
-function mayExpand(name: string, reader: Reader): boolean {
-  if (name === "") return false;
-  const found = reader.get(KINDS.StorageClass, { namespace: "", name });
-  return found?.allowVolumeExpansion ?? false;
+function observeProvisioning(
+  { metadata, spec, status }: Live<PersistentVolumeClaim>,
+  reader: Reader,
+): Pick<ObservedClaim, "expandable" | "lacksClass" | "mayLowerRequest" | "unbound"> {
+  const { storageClassName: name = "", volumeName = "" } = spec ?? {};
+  const found = name === "" ? undefined : reader.get(KINDS.StorageClass, { namespace: "", name });
+  const { resourceVersion, creationTimestamp: createdAt = "" } = metadata;
+  return {
+    expandable: found?.allowVolumeExpansion ?? false,
+    ...(name !== "" && found === undefined ? { lacksClass: true } : {}),
+    // Only a cluster with the feature RecoverVolumeExpansionFailure keeps this field.
+    ...(status?.allocatedResources === undefined ? {} : { mayLowerRequest: true }),
+    ...(volumeName === "" ? { unbound: { resourceVersion, createdAt } } : {}),
+  };
 }
 
 function observeVolume(name: string, reader: Reader): ObservedVolume | undefined {

@@ -106,8 +106,16 @@ export interface CollectionPort {
     readonly namespace: string;
     readonly name: string;
     readonly uid: string;
+    readonly resourceVersion?: string | undefined;
   }): Promise<void>;
-  /** Requests a larger size for the claim with this uid. Its StorageClass must allow expansion. */
+  /** Deletes the StatefulSet with this uid. With `keepsPods`, its successor adopts the pods. */
+  deleteSet(set: {
+    readonly namespace: string;
+    readonly name: string;
+    readonly uid: string;
+    readonly keepsPods: boolean;
+  }): Promise<void>;
+  /** Requests another size for the claim with this uid. Its StorageClass must allow expansion. */
   growClaim(claim: {
     readonly namespace: string;
     readonly name: string;

@@ -135,6 +135,10 @@ class FakePort implements CollectionPort {
     );
   }
 
+  deleteSet(): Promise<void> {
+    return Promise.reject(new Error("no StatefulSet of these tests may be replaced"));
+  }
+
   growClaim(claim: {
     readonly namespace: string;
     readonly name: string;

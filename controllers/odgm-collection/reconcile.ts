@@ -97,7 +97,9 @@ async function make(
     case "end-turn":
       return memory.endTurn({ namespace, name }, call.untilMs);
     case "delete-claim":
-      return await port.deleteClaim({ namespace, name: call.name, uid: call.uid });
+      return await port.deleteClaim({ ...call, namespace });
+    case "delete-set":
+      return await port.deleteSet({ ...call, namespace });
     case "grow-claim": {
       const { name: claim, uid: exactly, size } = call;
       return await port.growClaim({ namespace, name: claim, uid: exactly, size });

@@ -1,6 +1,6 @@
 // The objects of a collection: one StatefulSet whose pods each have a claim, a headless Service for
 // their names, a Service for clients, a disruption budget, and the identity record.
-import type { Container, PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
+import type { Container } from "kubernetes-types/core/v1.js";
 
 import { LABELS, labelValue, type ResourceRequirements } from "#api/meta/index.ts";
 import { effectiveOdgmCollection, type EffectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
@@ -34,6 +34,7 @@ import {
   sumQuantities,
 } from "#controllers/objects/index.ts";
 
+import { renderClaimTemplate } from "./render/claim-template.ts";
 import { fileSecretsOf, renderFileMounts, renderFileVolumes } from "./render/files.ts";
 import { renderMoveMarks, withoutSpare } from "./render/move.ts";
 import { renderNetworkPolicies } from "./render/network-policies.ts";
@@ -341,11 +342,12 @@ function renderStatefulSet(context: Context): Rendered {
   const { metadata, spec } = observed.collection;
   const spread = renderSpread(observed, selector);
   const size = canonicalQuantity(effective.storage.size);
+  const claims = renderClaimTemplate(observed, selector, context.defaults.storageClass);
   return statefulSet({
     name: names.statefulSet,
     namespace: metadata.namespace,
     labels,
-    annotations: { ...spread.annotations, ...renderMoveMarks(observed) },
+    annotations: { ...spread.annotations, ...claims.annotations, ...renderMoveMarks(observed) },
     replicas: withholdsPods(observed) ? 0 : plan.nodes,
     firstOrdinal: firstOrdinal(observed),
     serviceName: names.peers,
@@ -369,28 +371,6 @@ function renderStatefulSet(context: Context): Rendered {
       ownsVolumes: true,
       terminationGracePeriodSeconds: STOP_SECONDS + (stopWaitSecondsOf(observed, plan) ?? 0),
     }),
-    volumeClaimTemplates: effective.inMemory ? [] : [claimTemplate(context, size)],
+    volumeClaimTemplates: claims.templates,
   });
-}
-
-function claimTemplate(
-  { observed, effective, selector, defaults }: Context,
-  size: string,
-): PersistentVolumeClaim {
-  // Keep an existing StatefulSet's class, because the operator's default may have changed.
-  const { set } = observed;
-  const unnamed = set === undefined ? defaults.storageClass : set.claimClass;
-  const storageClass = effective.storage.class ?? unnamed;
-  return {
-    apiVersion: "v1",
-    kind: "PersistentVolumeClaim",
-    metadata: { name: "data", labels: { ...selector } },
-    spec: {
-      accessModes: ["ReadWriteOnce"],
-      // Keep the original size: the template is immutable, so claims are grown one by one.
-      resources: { requests: { storage: set?.claimSize ?? size } },
-      ...(storageClass === undefined ? {} : { storageClassName: storageClass }),
-      volumeMode: "Filesystem",
-    },
-  };
 }

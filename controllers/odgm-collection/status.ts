@@ -40,6 +40,7 @@ import { missingPods, withoutNewPodTrouble, withPodCause } from "./status/missin
 import { summarize, type Summary } from "./status/partitions.ts";
 import { protectionConditions } from "./status/protection.ts";
 import { ordinalsProblem, siteFields, withSiteView } from "./status/site.ts";
+import { storageConditions } from "./status/storage.ts";
 import { replicasApart, survivedFailure } from "./status/survival.ts";
 import { collectionWarning } from "./status/warning.ts";
 
@@ -243,6 +244,7 @@ function drafts(
     ...connectionConditions(observed),
     ...clockConditions(observed),
     ...indexConditions(observed),
+    ...storageConditions(observed, plan),
     ...(told === undefined
       ? []
       : [{ type, status: "True" as const, reason: told.reason, message: told.message }]),

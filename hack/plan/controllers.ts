@@ -164,6 +164,7 @@ function collectionPort(clusterUid: string): CollectionPort {
     issueCertificate: refuse,
     restartPod: refuse,
     deleteClaim: refuse,
+    deleteSet: refuse,
     growClaim: refuse,
   };
 }

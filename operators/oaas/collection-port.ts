@@ -172,6 +172,10 @@ export class OperatorCollectionPort implements CollectionPort {
     await deleteExactly(this.#client, KINDS.PersistentVolumeClaim, claim);
   }
 
+  async deleteSet(set: ExactObject & { readonly keepsPods: boolean }): Promise<void> {
+    await deleteExactly(this.#client, KINDS.StatefulSet, set, set.keepsPods ? "Orphan" : undefined);
+  }
+
   async growClaim({
     namespace,
     name,

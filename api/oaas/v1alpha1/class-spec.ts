@@ -141,12 +141,12 @@ export interface Storage {
    */
   readonly provider?: StorageProvider;
   /**
-   * Volume: size of each data pod's claim; can only grow. Memory: limit per data pod; a change
-   * recreates the pods. Default 1Gi.
+   * Volume: minimum size of each data pod's claim; smaller claims grow, larger ones are kept.
+   * Memory: limit per data pod; a change recreates the pods. Default 1Gi.
    */
   readonly size?: Quantity;
   /**
-   * StorageClass of the claims. Default: the cluster's default.
+   * StorageClass of the claims. It can change until a claim is bound. Default: the cluster's.
    *
    * @pattern ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
    * @maxLength 253

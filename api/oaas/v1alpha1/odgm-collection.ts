@@ -82,20 +82,6 @@ export interface OdgmCollection extends KubeResource<OdgmCollectionSpec, OdgmCol
  *   {field: "gridOf", default: "", mend: "create another OdgmCollection"},
  *   {field: "private", default: false, mend: "create another OdgmCollection"},
  *   {field: "storage.provider", default: "Volume", mend: "copy the objects into a new class"},
- *   {
- *     field: "storage.class",
- *     default: "",
- *     mend: "claims cannot change their StorageClass; copy the objects into a new collection",
- *   },
- * ]
- * @growonly [
- *   {
- *     field: "storage.size",
- *     default: "1Gi",
- *     mend: "claims only grow (default 1Gi)",
- *     unless: "has(self.storage) && has(self.storage.provider) && self.storage.provider == \
- *       'Memory'",
- *   },
  * ]
  * @x-kubernetes-validations [
  *   {

@@ -75,13 +75,7 @@ export interface S3Store extends KubeResource<S3StoreSpec, S3StoreStatus> {
  *     default: "key",
  *     mend: "copy the objects into a new store",
  *   },
- *   {
- *     field: "index.storageClassName",
- *     default: "",
- *     mend: "claims cannot change their StorageClass",
- *   },
  * ]
- * @growonly [{field: "index.size", default: "10Gi", mend: "claims only grow (default 10Gi)"}]
  */
 export interface S3StoreSpec {
   /**
@@ -223,9 +217,15 @@ export interface SegmentEncryption {
  * ]
  */
 export interface S3Index {
-  /** StorageClass of its claims. Immutable. Default: that of other OdgmCollections. */
+  /**
+   * StorageClass of its claims. It can change until a claim is bound. Default: that of other
+   * OdgmCollections.
+   */
   readonly storageClassName?: DnsName;
-  /** Size of each claim: three times the index, at least 16Mi. It can only grow. Default 10Gi. */
+  /**
+   * Minimum size of each claim: three times the index, at least 16Mi. Larger claims are kept.
+   * Default 10Gi.
+   */
   readonly size?: Quantity;
   /**
    * Hard: a replica waits rather than share a domain while another has none. Soft: replicas may

@@ -9,6 +9,8 @@ const POD_FAULTS = [
   conditions.CONNECTIONS_FAILING,
   conditions.CLOCK_SKEWED,
   conditions.INDEX_PENDING,
+  conditions.STORAGE_GROWING,
+  conditions.STORAGE_OVERSIZED,
 ];
 
 /** The conditions of these types, each from the first child that has it. */

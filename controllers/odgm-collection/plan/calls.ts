@@ -61,5 +61,18 @@ export type CollectionCall =
       readonly uid: string;
       readonly size: string;
     }
-  | { readonly kind: "delete-claim"; readonly name: string; readonly uid: string }
+  | {
+      readonly kind: "delete-claim";
+      readonly name: string;
+      readonly uid: string;
+      /** Set if the claim must stay should it have been bound since it was observed. */
+      readonly resourceVersion?: string | undefined;
+    }
+  | {
+      /** Deletes the StatefulSet, so that the next pass makes it with another claim template. */
+      readonly kind: "delete-set";
+      readonly name: string;
+      readonly uid: string;
+      readonly keepsPods: boolean;
+    }
   | { readonly kind: "restart-pod"; readonly name: string; readonly uid: string };

@@ -40,6 +40,10 @@ export interface ObservedPod {
 
 /** The observed state of the StatefulSet. */
 export interface ObservedSet {
+  readonly uid?: string;
+  readonly createdAt?: string | undefined;
+  /** The claim template as it was rendered, before admission; absent for older StatefulSets. */
+  readonly asked?: { readonly size: string; readonly storageClass: string | undefined };
   readonly replicas: number;
   /** `ordinals.start` as the API server has stored it; 0 if absent. */
   readonly firstOrdinal?: number;
@@ -97,6 +101,12 @@ export interface ObservedClaim {
   /** The claim's StorageClass, and whether that allows volume expansion. */
   readonly storageClass?: string;
   readonly expandable?: boolean;
+  /** Its StorageClass does not exist. Volumes that were made by hand need none. */
+  readonly lacksClass?: true;
+  /** Set while the claim names no volume. */
+  readonly unbound?: { readonly resourceVersion: string; readonly createdAt: string };
+  /** The cluster accepts a lower request while an expansion is pending. */
+  readonly mayLowerRequest?: true;
   /** The reason why the claim has not grown, as reported by the storage driver or the kubelet. */
   readonly resizing?: string;
   readonly deleting: boolean;
@@ -209,6 +219,8 @@ export interface Observed {
   readonly protectRetainedData?: boolean | undefined;
   /** The pod settings that tenants may use; all if undefined. */
   readonly allowedPodSettings?: PodAllowance | undefined;
+  /** The operator's StorageClass for collections that name none. */
+  readonly defaultClass?: string | undefined;
   readonly collection: ObservedCollection;
   readonly podEdit?: PodEdit | undefined;
   readonly set?: ObservedSet;

@@ -41,6 +41,7 @@ import { LOOK_AGAIN_MS } from "./restart.ts";
 import { retainedVolumesRefusal } from "./retained-volumes.ts";
 import { siteRefusal } from "./site/refusal.ts";
 import { growthProgress, planGrowth, sizeRefusal } from "./storage.ts";
+import { planUnboundClaims, storageClassRefusal } from "./unbound-claims.ts";
 
 const RESOLVED = "spec.resolvedClass";
 
@@ -132,6 +133,7 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
     ...nodes.calls,
     ...(restarts.calls ?? []),
     ...planGrowth(observed, record),
+    ...planUnboundClaims(observed),
   ];
   const wakeAfterMs = isPolled(observed, calls) ? LOOK_AGAIN_MS : restarts.wakeAfterMs;
   const wakeAtMs = earliest(certificate.wakeAtMs, now, wakeAfterMs);
@@ -159,7 +161,8 @@ function firstRefusal(
     keptClaimsRefusal(observed) ??
     identityRefusal(observed) ??
     retainedVolumesRefusal(observed) ??
-    siteRefusal(observed, committed)
+    siteRefusal(observed, committed) ??
+    storageClassRefusal(observed)
   );
 }
 
@@ -202,7 +205,7 @@ function ifBusy(conversion: ConversionPlan | undefined): ConversionPlan | undefi
 }
 
 function isDeletion({ kind }: CollectionCall): boolean {
-  return kind === "restart-pod" || kind === "delete-claim";
+  return kind === "restart-pod" || kind === "delete-claim" || kind === "delete-set";
 }
 
 function earliest(

@@ -3,7 +3,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import type { IdentityRecord, Observed, ObservedClaim } from "./observed.ts";
-import { growthProgress, planGrowth, sizeRefusal } from "./storage.ts";
+import { growthProgress, oversizeWarning, planGrowth, sizeRefusal } from "./storage.ts";
 
 const claim: ObservedClaim = {
   name: "data-cart-0",
@@ -75,9 +75,40 @@ describe("a larger storage.size", () => {
     expect(sizeRefusal(seen)?.message).toMatch(/cannot grow: it has no StorageClass; set 1Gi$/);
   });
 
-  it("never shrinks a retained claim", () => {
-    expect(sizeRefusal(wants("1Gi", { size: "5Gi" }))?.message).toBe(
-      "claim data-cart-0 has 5Gi and claims only grow; set at least 5Gi",
+  it("needs no expansion if the volume has it, or if the claim is not bound", () => {
+    const unbound = { resourceVersion: "1", createdAt: "" };
+    for (const state of [{ capacity: "2Gi" }, { unbound }]) {
+      const seen = wants("2Gi", { ...state, expandable: false });
+      expect(sizeRefusal(seen)).toBeUndefined();
+      expect(planGrowth(seen, record)).toEqual([]);
+    }
+  });
+});
+
+describe("a smaller storage.size", () => {
+  it("keeps a larger claim, with a warning", () => {
+    const seen = wants("1Gi", { size: "5Gi", capacity: "5Gi", mayLowerRequest: true });
+    expect(sizeRefusal(seen)).toBeUndefined();
+    expect(planGrowth(seen, record)).toEqual([]);
+    expect(oversizeWarning(seen, record)).toBe(
+      "claim data-cart-0 keeps 5Gi instead of 1Gi, because claims cannot shrink",
     );
+    expect(oversizeWarning(wants("1Gi", { capacity: "2Gi" }), record)).toBeUndefined();
+  });
+
+  it.each([
+    ["2Gi", "2Gi"],
+    ["1Gi", "1025Mi"],
+  ])("of %s lowers a pending request once, to %s", (wanted, size) => {
+    const pending = (request: string) => wants(wanted, { size: request, mayLowerRequest: true });
+    expect(planGrowth(pending("128Gi"), record)).toMatchObject([{ kind: "grow-claim", size }]);
+    expect(planGrowth(pending(size), record)).toEqual([]);
+  });
+
+  it("only warns of a pending request that the cluster cannot lower", () => {
+    const seen = wants("1Gi", { size: "128Gi" });
+    expect(planGrowth(seen, record)).toEqual([]);
+    expect(growthProgress(seen, record)).toBeUndefined();
+    expect(oversizeWarning(seen, record)).toContain("has 1Gi and still requests 128Gi");
   });
 });

@@ -3,48 +3,77 @@
 // (`docs/design/collections.md`).
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { REASONS } from "#api/meta/index.ts";
-import { canonicalQuantity, parseQuantity } from "#controllers/objects/index.ts";
+import { canonicalQuantity, parseQuantity, sumQuantities } from "#controllers/objects/index.ts";
 
 import type { CollectionCall } from "./calls.ts";
 import { isEvacuated } from "./nodes.ts";
 import type { IdentityRecord, Observed, ObservedClaim } from "./observed.ts";
 
-/** Refuses a `spec.storage.size` that would shrink a claim, or grow one that cannot be expanded. */
+/** Kubernetes lowers a request only to a size above the volume's, so it is lowered to this more. */
+const LEAST_GROWTH = "1Mi";
+
+/** Refuses a `spec.storage.size` that would grow a claim that cannot be expanded. */
 export function sizeRefusal(
   observed: Observed,
 ): { readonly reason: string; readonly path: string; readonly message: string } | undefined {
   const wanted = wantedSize(observed);
-  const refuse = (message: string) => ({
-    reason: REASONS.Unsupported,
-    path: "spec.storage.size",
-    message,
-  });
-  for (const claim of observed.claims) {
-    if (claim.deleting) continue;
-    const has = `claim ${claim.name} has ${claim.size}`;
-    const more = compare(wanted, claim.size);
-    if (more < 0) return refuse(`${has} and claims only grow; set at least ${claim.size}`);
-    if (more === 0 || claim.expandable === true) continue;
-    const { storageClass = "" } = claim;
-    const why =
-      storageClass === ""
-        ? `it has no StorageClass; set ${claim.size}`
-        : `StorageClass ${storageClass} does not set allowVolumeExpansion: true; set it there, ` +
-          `or ${claim.size} here`;
-    return refuse(`${has} and cannot grow: ${why}`);
-  }
-  return undefined;
+  const claim = observed.claims.find(
+    (one) => !one.deleting && one.expandable !== true && mustGrow(one, wanted),
+  );
+  if (claim === undefined) return undefined;
+  const { name, size, storageClass = "" } = claim;
+  const why =
+    storageClass === ""
+      ? `it has no StorageClass; set ${size}`
+      : `StorageClass ${storageClass} does not set allowVolumeExpansion: true; set it there, ` +
+        `or ${size} here`;
+  const message = `claim ${name} has ${size} and cannot grow: ${why}`;
+  return { reason: REASONS.Unsupported, path: "spec.storage.size", message };
 }
 
-/** Expands each bound claim that is smaller than the wanted size. */
+/**
+ * Expands each bound claim that is smaller than the wanted size, and lowers a larger request that
+ * the volume has not reached, where Kubernetes permits that.
+ */
 export function planGrowth(
   observed: Observed,
   record: IdentityRecord | undefined,
 ): readonly CollectionCall[] {
   const wanted = wantedSize(observed);
-  return staying(observed, record)
-    .filter(({ size, volume }) => volume !== undefined && compare(wanted, size) > 0)
-    .map(({ name, uid }) => ({ kind: "grow-claim", name, uid, size: wanted }));
+  return staying(observed, record).flatMap((claim): CollectionCall[] => {
+    const { name, uid, volume } = claim;
+    const size = mustGrow(claim, wanted) ? wanted : loweredRequest(claim, wanted);
+    if (volume === undefined || size === undefined) return [];
+    return [{ kind: "grow-claim", name, uid, size }];
+  });
+}
+
+function mustGrow({ size, capacity = size, unbound }: ObservedClaim, wanted: string): boolean {
+  return unbound === undefined && [size, capacity].every((has) => compareSizes(wanted, has) > 0);
+}
+
+function loweredRequest(claim: ObservedClaim, wanted: string): string | undefined {
+  const { size, capacity, mayLowerRequest } = claim;
+  if (mayLowerRequest !== true || capacity === undefined) return undefined;
+  const least =
+    compareSizes(wanted, capacity) > 0 ? wanted : sumQuantities([capacity, LEAST_GROWTH]);
+  return compareSizes(least, size) < 0 ? least : undefined;
+}
+
+/** Names the bound claims that request more than the wanted size; undefined if none does. */
+export function oversizeWarning(
+  observed: Observed,
+  record: IdentityRecord | undefined,
+): string | undefined {
+  const wanted = wantedSize(observed);
+  const [first, ...others] = staying(observed, record).filter(
+    ({ size, unbound }) => unbound === undefined && compareSizes(size, wanted) > 0,
+  );
+  if (first === undefined) return undefined;
+  const { name, size, capacity = size } = first;
+  const more = others.length === 0 ? "" : ` and ${others.length} more`;
+  const has = compareSizes(capacity, size) < 0 ? `has ${capacity} and still requests` : "keeps";
+  return `claim ${name}${more} ${has} ${size} instead of ${wanted}, because claims cannot shrink`;
 }
 
 /** Reports claims that have not reached the requested size; undefined if all have. */
@@ -54,7 +83,7 @@ export function growthProgress(
 ): { readonly reason: string; readonly message: string } | undefined {
   const wanted = wantedSize(observed);
   const small = staying(observed, record).filter(
-    ({ capacity }) => capacity !== undefined && compare(wanted, capacity) > 0,
+    ({ capacity }) => capacity !== undefined && compareSizes(wanted, capacity) > 0,
   );
   const [first] = small;
   if (first === undefined) return undefined;
@@ -71,12 +100,13 @@ function staying(observed: Observed, record: IdentityRecord | undefined): readon
   );
 }
 
-function wantedSize({ collection }: Observed): string {
+/** The least size of each claim. */
+export function wantedSize({ collection }: Observed): string {
   return canonicalQuantity(effectiveOdgmCollection(collection.spec).storage.size);
 }
 
 /** Compares two quantities like a sort function. Returns 0 if either is not a valid quantity. */
-function compare(a: string, b: string): number {
+export function compareSizes(a: string, b: string): number {
   const [left, right] = [parseQuantity(a)?.nano, parseQuantity(b)?.nano];
   if (left === undefined || right === undefined || left === right) return 0;
   return left < right ? -1 : 1;

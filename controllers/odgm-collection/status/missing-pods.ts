@@ -16,9 +16,19 @@ export interface Told {
  * if all are ready.
  */
 export function missingPods(
-  { pods, refusal }: Observed,
+  { pods, claims, refusal }: Observed,
   { nodes }: CollectionPlan,
 ): Told | undefined {
+  const classless = claims.find(
+    ({ unbound, lacksClass, ordinal }) =>
+      unbound !== undefined && lacksClass === true && pods.some((pod) => pod.ordinal === ordinal),
+  );
+  if (classless !== undefined) {
+    const message =
+      `StorageClass ${classless.storageClass ?? ""} does not exist, so claim ${classless.name} ` +
+      "gets no volume: correct the name, or create the StorageClass";
+    return { reason: REASONS.Unschedulable, message };
+  }
   const trouble = pods.find((pod) => pod.trouble !== undefined)?.trouble;
   if (trouble !== undefined) return trouble;
   const ready = pods.filter((pod) => pod.ready).length;

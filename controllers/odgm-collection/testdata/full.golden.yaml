@@ -213,6 +213,8 @@ object:
       oaas.io/class: Order
       oaas.io/collection: shop.Order
       oaas.io/package: shop
+    annotations:
+      oaas.io/asked-claim: 2Gi fast-disks
   spec:
     persistentVolumeClaimRetentionPolicy:
       whenDeleted: Retain

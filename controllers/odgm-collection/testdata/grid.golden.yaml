@@ -194,6 +194,8 @@
         app.kubernetes.io/name: odgm
         app.kubernetes.io/part-of: oaas-operator
         oaas.io/collection: shop._grid.main
+      annotations:
+        oaas.io/asked-claim: 1Gi
     spec:
       persistentVolumeClaimRetentionPolicy:
         whenDeleted: Retain

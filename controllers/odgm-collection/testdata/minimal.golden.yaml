@@ -199,6 +199,8 @@ object:
       app.kubernetes.io/name: odgm
       app.kubernetes.io/part-of: oaas-operator
       oaas.io/collection: shop.Cart
+    annotations:
+      oaas.io/asked-claim: 1Gi
   spec:
     persistentVolumeClaimRetentionPolicy:
       whenDeleted: Retain

@@ -207,6 +207,7 @@ export class SiteCluster {
       issueCertificate: (request) => Promise.resolve(this.#issue(request)),
       propose: noted("propose"),
       adoptGeneration: noted("adopt"),
+      deleteSet: noted("delete set"),
       growClaim: noted("grow"),
     };
   }

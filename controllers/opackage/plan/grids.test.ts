@@ -101,10 +101,10 @@ describe("a grid", () => {
     ]);
   });
 
-  it("keeps its pods and its size when its largest class is removed", () => {
+  it("keeps its pods, and lowers its minimum size, when its largest class is removed", () => {
     const first = packageOf({}, { partitions: 3, body: { storage: { size: "9Gi" } } });
     const [grid] = rendered(after(first, packageOf({}))).grids;
-    expect(grid?.spec).toMatchObject({ nodes: 3, storage: { size: "9Gi" } });
+    expect(grid?.spec).toMatchObject({ nodes: 3, storage: { size: "1Gi" } });
   });
 
   it.each<[readonly Entry[], object]>([

@@ -5,7 +5,6 @@ import { childName, parseQuantity, type Quantity } from "#api/meta/index.ts";
 import {
   effectiveClass,
   effectiveEnvironment,
-  effectiveOdgmCollection,
   parseClassRef,
   podTemplateOf,
   type EnvironmentTier,
@@ -224,7 +223,7 @@ export function planGrids(
       }),
       pods: observed.package.spec.pods,
       resources: dataResourcesOf(deployments),
-      storage: sharedStorage(deployments, existing),
+      storage: sharedStorage(deployments),
       telemetry: sharedTelemetry(deployments),
       zenohRouters: nonEmpty(place.zenohRouters),
     });
@@ -260,15 +259,11 @@ function nodesOf(
   return Math.max(...counts, existing?.spec.nodes ?? 0, existing?.status?.storeCount ?? 0);
 }
 
-/** The largest size that a class asks for. Claims cannot shrink when that class is removed. */
-function sharedStorage(
-  plans: readonly DeploymentPlan[],
-  existing: OdgmCollection | undefined,
-): OdgmCollectionSpec["storage"] {
+/** The largest size that a class asks for. It is a minimum, so existing claims keep theirs. */
+function sharedStorage(plans: readonly DeploymentPlan[]): OdgmCollectionSpec["storage"] {
   const wanted = plans.map(storageOf);
-  const had = existing === undefined ? [] : [effectiveOdgmCollection(existing.spec).storage];
   const bytes = (size: Quantity): bigint => parseQuantity(size)?.nano ?? 0n;
-  const size = [...had, ...wanted]
+  const size = wanted
     .map((storage) => storage.size)
     .reduce((most, next) => (bytes(next) > bytes(most) ? next : most));
   return present({ class: wanted[0]?.class, size });

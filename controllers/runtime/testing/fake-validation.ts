@@ -27,6 +27,7 @@ interface Crd {
 const IMMUTABLE: ReadonlyMap<string, string> = new Map([
   [kindId(KINDS.Job), "template"],
   [kindId(KINDS.Deployment), "selector"],
+  [kindId(KINDS.StatefulSet), "volumeClaimTemplates"],
 ]);
 
 const WITHOUT_STATUS = [

@@ -29,7 +29,11 @@ export function storeStatus(
   const scan = report.kind === "known" ? report.value.scan : undefined;
   const data = dataTrouble(observed, plan);
   const trouble =
-    troubleOf(outcome) ?? data ?? foreignJournals(observed) ?? serviceTrouble(observed);
+    troubleOf(outcome) ??
+    data ??
+    foreignJournals(observed) ??
+    serviceTrouble(observed) ??
+    refusedStorage(observed);
   const backedUp = backupCondition(observed);
   const served = `${counted(deployment?.status?.readyReplicas ?? 0, "gateway")} ready`;
   const isQuiet = backedUp.status === "True" || backedUp.reason === REASONS.NoBackup;
@@ -104,6 +108,14 @@ function indexTrouble({ store, index }: ObservedStore): Trouble | undefined {
     reason: isStalled ? REASONS.ChildStalled : REASONS.WaitingForData,
     message: isStalled ? cause + remedy : cause,
   };
+}
+
+/** The index keeps serving while its size or its StorageClass is refused. */
+function refusedStorage({ index }: ObservedStore): Trouble | undefined {
+  const problem = index?.status?.problems?.find(({ path }) => path.startsWith("spec.storage."));
+  if (problem === undefined) return undefined;
+  const field = problem.path === "spec.storage.class" ? "storageClassName" : "size";
+  return { reason: REASONS.ChildStalled, message: `spec.index.${field}: ${problem.message}` };
 }
 
 function serviceTrouble(observed: ObservedStore): Trouble | undefined {

@@ -251,23 +251,31 @@ describe("fields that only grow", () => {
       const refused = expect.stringContaining(`spec.${growing.field}`);
 
       expect((await api.create(make(growing.small), { dryRun: false })).ok).toBe(true);
-      if (growing.unset !== undefined) {
-        expect((await api.update(make(growing.unset), { dryRun: true })).ok).toBe(true);
-      }
       expect((await api.update(make(growing.large), { dryRun: false })).ok).toBe(true);
       expect(await api.update(make(growing.small), { dryRun: true })).toMatchObject({
         ok: false,
         message: refused,
       });
-      if (growing.unset !== undefined) {
-        expect(await api.update(make(growing.unset), { dryRun: true })).toMatchObject({
-          ok: false,
-          message: refused,
-        });
-      }
     },
   );
 });
+
+it.each([
+  [
+    "OdgmCollection",
+    (size: string, name: string) => ({ collection: "shop.Page", storage: { size, class: name } }),
+  ],
+  ["S3Store", (size: string, name: string) => ({ index: { size, storageClassName: name } })],
+] as const)(
+  "the controller of %s judges a smaller size and another class",
+  async (kind, specOf) => {
+    const [typo, corrected] = [specOf("128Gi", "fats"), specOf("128Mi", "fast")];
+    expect((await api.create(manifest(kind, typo, "typo"), { dryRun: false })).ok).toBe(true);
+    expect(await api.update(manifest(kind, corrected, "typo"), { dryRun: true })).toMatchObject({
+      ok: true,
+    });
+  },
+);
 
 it("the size of data in memory may shrink", async () => {
   const sized = (size: string): Manifest => {

@@ -137,13 +137,6 @@ export const heldFields: readonly HeldField[] = [
     },
   },
   {
-    kind: "OdgmCollection",
-    field: "storage.class",
-    base: collection,
-    set: { ...collection, storage: { class: "fast" } },
-    other: { ...collection, storage: { class: "slow" } },
-  },
-  {
     kind: "OstTarget",
     field: "nodeName",
     base: disk,
@@ -258,13 +251,6 @@ export const heldFields: readonly HeldField[] = [
     other: { policy: { encryption: { secretRef: { name: "a", key: "b" } } } },
   },
   {
-    kind: "S3Store",
-    field: "index.storageClassName",
-    base: {},
-    set: { index: { storageClassName: "a" } },
-    other: { index: { storageClassName: "b" } },
-  },
-  {
     kind: "S3Bucket",
     field: "store",
     base: { store: "a" },
@@ -284,24 +270,15 @@ export const heldFields: readonly HeldField[] = [
 
 /** A quantity that may only grow. */
 export interface GrowingField {
-  readonly kind: "OdgmCollection" | "OstTarget" | "RawstorVolume" | "S3Store";
+  readonly kind: "OstTarget" | "RawstorVolume";
   readonly field: string;
   /** Specs in order of increasing size, with the quantity in different spellings. */
   readonly small: object;
   readonly large: object;
-  /** If the field can be unset, the meaning of the unset field lies between the two values. */
-  readonly unset?: object;
 }
 
 /** Every field that only grows. */
 export const growingFields: readonly GrowingField[] = [
-  {
-    kind: "OdgmCollection",
-    field: "storage.size",
-    small: { ...collection, storage: { size: "512Mi" } },
-    large: { ...collection, storage: { size: "2Gi" } },
-    unset: collection,
-  },
   {
     kind: "OstTarget",
     field: "volumeClaimTemplate.size",
@@ -313,12 +290,5 @@ export const growingFields: readonly GrowingField[] = [
     field: "size",
     small: { size: "1000Mi" },
     large: { size: "1Gi" },
-  },
-  {
-    kind: "S3Store",
-    field: "index.size",
-    small: { index: { size: "1Gi" } },
-    large: { index: { size: "20Gi" } },
-    unset: {},
   },
 ];

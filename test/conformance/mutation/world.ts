@@ -195,6 +195,10 @@ class Members implements CollectionPort {
     return Promise.resolve();
   }
 
+  deleteSet(): Promise<void> {
+    return Promise.reject(new Error("no StatefulSet of this world may be replaced"));
+  }
+
   growClaim(): Promise<void> {
     return Promise.reject(new Error("no claim of this world may grow"));
   }
