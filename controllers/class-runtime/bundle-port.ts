@@ -1,4 +1,5 @@
-// Makes the calls of plan/bundle.ts. The content of a bundle is in memory only during its copy.
+// Makes the calls of plan/bundle.ts, and renews the CA bundle of a halted runtime. The content of a
+// bundle of code is in memory only during its copy.
 
 import { createHash } from "node:crypto";
 
@@ -12,11 +13,13 @@ import { deleteExactly, isStatus, KINDS, type Client } from "#controllers/runtim
 
 import { computeModuleDigest, type ModuleDigest } from "./bundle-digest.ts";
 import type { BundleCall, CopyBundle } from "./plan/bundle.ts";
+import type { RenewCa } from "./plan/observed.ts";
+import { CA_KEY } from "./render/trust.ts";
 
-/** Copies bundles and deletes copies. */
+/** Copies bundles, deletes copies, and renews the CA bundle. */
 export interface BundlePort {
   /** Idempotent. Parts that do not match their digest are no error, but a {@link rejection}. */
-  call(call: BundleCall, signal: AbortSignal): Promise<void>;
+  call(call: BundleCall | RenewCa, signal: AbortSignal): Promise<void>;
   /** Why the parts in this state (see `bundleStateOf`) were not copied. Makes no request. */
   rejection(state: string): string | undefined;
 }
@@ -30,7 +33,7 @@ export const NO_BUNDLES: BundlePort = {
 /** Size of the cache of rejections. An evicted entry costs one more download of the parts. */
 const REJECTIONS_MAX = 1_024;
 
-type BundleClient = Pick<Client, "create" | "delete" | "get">;
+type BundleClient = Pick<Client, "create" | "delete" | "get" | "jsonPatch">;
 type Digest = (compressed: Uint8Array) => Promise<ModuleDigest>;
 
 /** The implementation of `BundlePort` that a running operator uses. */
@@ -50,9 +53,19 @@ export class KubeBundlePort implements BundlePort {
     return this.#rejections.get(state);
   }
 
-  async call(call: BundleCall, signal: AbortSignal): Promise<void> {
+  async call(call: BundleCall | RenewCa, signal: AbortSignal): Promise<void> {
     if (call.kind === "copy") await this.#copy(call, signal);
+    else if (call.kind === "renew-ca") await this.#renew(call, signal);
     else await deleteExactly(this.#client, KINDS.ConfigMap, call);
+  }
+
+  async #renew({ namespace, name, uid, caBundle }: RenewCa, signal: AbortSignal): Promise<void> {
+    const operations = [
+      { op: "test", path: "/metadata/uid", value: uid },
+      { op: "add", path: "/data", value: { [CA_KEY]: caBundle } },
+    ] as const;
+    const options = { fieldManager: FIELD_MANAGERS.classRuntime, signal };
+    await this.#client.jsonPatch(KINDS.ConfigMap, { namespace, name }, operations, options);
   }
 
   async #copy(call: CopyBundle, signal: AbortSignal): Promise<void> {

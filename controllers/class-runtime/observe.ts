@@ -27,12 +27,12 @@ import { observeBundles, PART_INDEX } from "./observe-bundles.ts";
 import type { ClassRuntimeDefaults, ObservedEnvironment, ObservedRuntime } from "./plan.ts";
 import { firstClaimant } from "./plan/claim.ts";
 import { KNATIVE_SERVICE, type KnativeService } from "./plan/knative-service.ts";
-import type { ObservedRestriction, ObservedRules, Sibling } from "./plan/observed.ts";
+import type { ObservedRestriction, ObservedRules, RenewCa, Sibling } from "./plan/observed.ts";
 import { sourceKey } from "./plan/source.ts";
 import { NOTHING_MEASURED, offlineRules, type GoalsPort, type RulesPort } from "./port.ts";
 import { goalsRecordName } from "./render/goals-record.ts";
 import { FUNCTION_COMPONENT } from "./render/names.ts";
-import { CA_KEY } from "./render/trust.ts";
+import { CA_KEY, caMapName } from "./render/trust.ts";
 
 /** The kind ClassRuntime. */
 export const RUNTIMES = defineKind<ClassRuntime>(CLASS_RUNTIME);
@@ -157,7 +157,7 @@ export function observe(
     bundles: observeBundles(runtime, reader, bundles),
     exceptions: observeExceptions(runtime, logs),
     siblings: observeSiblings(runtime, reader),
-    rules: runtime.spec.resolvedClass?.allow && observeRules(runtime, reader, rules),
+    ...observeTrust(runtime, reader, rules),
     missingRoute: rules.missingRoute?.(namespace, runtime.spec.class),
     gatewayFaults: rules.gatewayFaults?.(namespace, runtime.spec.class),
     restriction: observeRestriction(namespace, reader, defaults),
@@ -215,6 +215,32 @@ function observeGoals(
     goalsRecord: record && (record.data ?? {}),
     storedGoals: record,
   };
+}
+
+function observeTrust(
+  runtime: Live<ClassRuntime>,
+  reader: Reader,
+  port: RulesPort,
+): Pick<ObservedRuntime, "caRenewal" | "rules"> {
+  return {
+    rules: runtime.spec.resolvedClass?.allow && observeRules(runtime, reader, port),
+    caRenewal: observeCaRenewal(runtime, reader, port),
+  };
+}
+
+function observeCaRenewal(
+  runtime: Live<ClassRuntime>,
+  reader: Reader,
+  port: RulesPort,
+): RenewCa | undefined {
+  const caBundle = port.caBundle();
+  const name = caMapName(runtime);
+  const maps = reader.owned(KINDS.ConfigMap, runtime.metadata.uid);
+  const map = maps.find(({ metadata }) => metadata.name === name);
+  if (map === undefined || caBundle === undefined || map.data?.[CA_KEY] === caBundle)
+    return undefined;
+  const { namespace = "", uid } = map.metadata;
+  return { kind: "renew-ca", namespace, name, uid, caBundle };
 }
 
 function observeRules(runtime: Live<ClassRuntime>, reader: Reader, port: RulesPort): ObservedRules {

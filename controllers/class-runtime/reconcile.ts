@@ -68,6 +68,7 @@ import type { BundleCall } from "./plan/bundle.ts";
 import type { ReadLogs } from "./plan/exceptions.ts";
 import { hasPendingScaling } from "./plan/goals/class-goals.ts";
 import { drainRecheckMs } from "./plan/knative.ts";
+import type { RenewCa } from "./plan/observed.ts";
 import { hasPendingRollback } from "./plan/rollback.ts";
 import { wakingRecheckMs } from "./plan/sleep.ts";
 import { NOTHING_MEASURED, offlineRules, type GoalsPort, type RulesPort } from "./port.ts";
@@ -154,7 +155,7 @@ export function classRuntimeController(
     ObservedRuntime,
     RuntimePlan,
     ClassRuntimeFields,
-    BundleCall | ReadLogs | DataWrite,
+    BundleCall | ReadLogs | DataWrite | RenewCa,
     GoalsPort,
     ClassRuntimeDefaults
   >({
@@ -183,7 +184,10 @@ export function classRuntimeController(
         ? refusalAtOrigins(refusal, COLLECTION_ORIGINS)
         : refusal,
     calls: (decided) => [...decided.logReads, ...decided.bundleCalls],
-    urgentCalls: upkeepOf,
+    urgentCalls: (observed) => [
+      ...(observed.caRenewal === undefined ? [] : [observed.caRenewal]),
+      ...upkeepOf(observed),
+    ],
     keepsReady: true,
     act: async (calls, _port, signal) => {
       for (const call of calls) {

@@ -45,7 +45,7 @@ import { sitesBeside } from "./observe-site.ts";
 import { observeErasure, RUNTIME } from "./observe-stamps.ts";
 import { permissions } from "./permissions.ts";
 import type { CollectionCall } from "./plan/calls.ts";
-import { planTrustUpdate } from "./plan/certificates.ts";
+import { planTrustUpdate, trustUpdateAfterMs } from "./plan/certificates.ts";
 import type { ObservedShared } from "./plan/grid/observed.ts";
 import { planShared, type SharedPlan } from "./plan/grid/choose-plan.ts";
 import type { ObservedCollection } from "./plan/observed.ts";
@@ -261,6 +261,7 @@ export function odgmCollectionController(
         collection: observed.collection,
         call,
       })),
+    urgentAfterMs: trustUpdateAfterMs,
     keepsReady: true,
     async act(calls, at, signal) {
       for (const { call, collection } of calls) {

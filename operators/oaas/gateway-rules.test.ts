@@ -70,6 +70,12 @@ it("asks the gateways while a class has rules, and wakes that class on news", as
   bundle = "second";
   await clock.advance(5_000);
   expect(woken).toEqual(["cart", "cart"]);
+
+  server.userPatch(CLASS_RUNTIME, metadata, { spec: { resolvedClass: null, suspend: true } });
+  await clock.advance(5_000);
+  bundle = "third";
+  await clock.advance(5_000);
+  expect(woken).toEqual(["cart", "cart", "cart"]);
   stop();
   stopping.abort();
   await clock.advance(40_000);

@@ -19,7 +19,7 @@ import type { RulesPort } from "#controllers/class-runtime/port.ts";
 import { awaitsRoute } from "#controllers/class-runtime/status/route.ts";
 import { readySinceMs } from "#controllers/class-runtime/status/workload.ts";
 import type { CacheView, Manager, ObjectKey } from "#controllers/runtime/index.ts";
-import { KINDS, sleep, whenAborted } from "#controllers/runtime/index.ts";
+import { keyOf, KINDS, sleep, whenAborted } from "#controllers/runtime/index.ts";
 
 import { GatewayRuns, type GatewayRunsOptions } from "./gateway-runs.ts";
 
@@ -106,20 +106,20 @@ export class GatewayRules implements RulesPort {
   async #run(wake: (key: ObjectKey) => void, signal: AbortSignal): Promise<void> {
     await Promise.race([this.#view.whenSynced(), whenAborted(signal)]);
     const { reader } = this.#view;
-    const withRules = (): readonly ObjectKey[] =>
-      reader
-        .list(RUNTIMES)
-        .filter(({ spec }) => spec.resolvedClass?.allow !== undefined)
-        .map(({ metadata: { namespace = "", name } }) => ({ namespace, name }));
+    const withRules = () =>
+      reader.list(RUNTIMES).filter(({ spec }) => spec.resolvedClass?.allow !== undefined);
     let told = "";
+    let toldBundle: string | undefined;
     while (!signal.aborted) {
       const isNeeded = withRules().length > 0 || reader.list(RUNTIMES).some(awaitsRoute);
       this.#gateways = isNeeded ? await this.#askAll() : undefined;
       this.#wakeUnrouted(wake);
       const reports = this.#gateways?.map(({ name, digests }) => [name, digests && [...digests]]);
-      const news = JSON.stringify([this.caBundle(), reports]);
-      if (news !== told) withRules().forEach((key) => wake(key));
-      told = news;
+      const [news, bundle] = [JSON.stringify([reports]), this.caBundle()];
+      // The functions of a halted runtime may still have rules that its spec has lost.
+      if (bundle !== toldBundle) reader.list(RUNTIMES).forEach((one) => wake(keyOf(one)));
+      else if (news !== told) withRules().forEach((one) => wake(keyOf(one)));
+      [told, toldBundle] = [news, bundle];
       await sleep(this.#options.timers, POLL_MS, signal);
     }
     this.#gateways = undefined;

@@ -56,6 +56,15 @@ export interface ObservedRules {
   readonly gateways: readonly SeenGateway[] | undefined;
 }
 
+/** Gives an existing ConfigMap the present CA bundle, while the runtime renders no children. */
+export interface RenewCa {
+  readonly kind: "renew-ca";
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
+  readonly caBundle: string;
+}
+
 /** The metadata of a ConfigMap with a part of a bundle. */
 export interface SeenPart {
   readonly uid: string;
@@ -138,6 +147,8 @@ export interface ObservedRuntime {
   readonly hasMetricsApi?: boolean;
   readonly siblings?: readonly Sibling[];
   readonly rules?: ObservedRules | undefined;
+  /** Set if the running functions have an outdated CA, even if the present spec has no rules. */
+  readonly caRenewal?: RenewCa | undefined;
   /** Why a gateway may not route the class yet. */
   readonly missingRoute?: string | undefined;
   readonly gatewayFaults?: GatewayFaults | undefined;

@@ -21,6 +21,17 @@ const VOLUME = "oaas-caller-ca";
 const FOLDER = "/var/run/oaas/caller-ca";
 const { namespace: NAMESPACE, callerCaFile: CA_FILE, callerSigners: SIGNERS } = FUNCTION_ENV;
 
+/** The name of the runtime's ConfigMap with the CA bundle. */
+export function caMapName(runtime: ClassRuntime): string {
+  return childName({
+    childKind: "ConfigMap",
+    namespace: namespaceOf(runtime),
+    parentKind: "ClassRuntime",
+    parentName: nameOf(runtime),
+    childKey: "ca",
+  });
+}
+
 /** Whether pods of this spec are configured to verify their callers. */
 export function hasTrust(pod: PodSpec | undefined): boolean {
   return pod?.volumes?.some(({ name }) => name === VOLUME) ?? false;
@@ -42,13 +53,7 @@ export function withTrust(
   if (!objects.some((object) => podOf(object) !== undefined)) return objects;
   const { clusterUid = "", caBundle } = rules ?? {};
   const namespace = namespaceOf(runtime);
-  const name = childName({
-    childKind: "ConfigMap",
-    namespace,
-    parentKind: "ClassRuntime",
-    parentName: nameOf(runtime),
-    childKey: "ca",
-  });
+  const name = caMapName(runtime);
   const signers = signersOf(runtime, clusterUid, systemNamespace);
   const trust = { namespace, caFile: `${FOLDER}/${CA_KEY}`, signers };
   const env = renderFunctionEnv({ port: 0, trust });

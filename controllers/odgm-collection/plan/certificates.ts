@@ -7,7 +7,7 @@ import {
 } from "#api/workload/oaas/programs/odgm-names.ts";
 
 import type { CollectionCall } from "./calls.ts";
-import type { Observed } from "./observed.ts";
+import type { Observed, ObservedCertificate } from "./observed.ts";
 
 /**
  * Issues each certificate that is missing, due or from another CA, and schedules the next renewal.
@@ -28,8 +28,7 @@ export function planCertificates(
   const calls: CollectionCall[] = [];
   const dueMs: number[] = [];
   for (const { call, found } of wanted) {
-    const isTrusted = found?.bundle === trust.bundle && found.issuer === trust.issuer;
-    if (isTrusted && now.getTime() < found.renewAtMs) dueMs.push(found.renewAtMs);
+    if (found !== undefined && isCurrent(found, trust, now)) dueMs.push(found.renewAtMs);
     else calls.push(call);
   }
   return dueMs.length === 0 ? { calls } : { calls, wakeAtMs: Math.min(...dueMs) };
@@ -47,11 +46,25 @@ export function planTrustUpdate(observed: Observed, now: Date): readonly Collect
     { found: clientCertificate, call: clientCertificateCall(observed, trust.clusterUid) },
   ];
   return issued
-    .filter(
-      ({ found }) =>
-        found !== undefined && (found.bundle !== trust.bundle || found.renewAtMs <= now.getTime()),
-    )
+    .filter(({ found }) => found !== undefined && !isCurrent(found, trust, now))
     .map(({ call }) => call);
+}
+
+/** The time until the next existing certificate is due; undefined if none will be. */
+export function trustUpdateAfterMs(observed: Observed, now: Date): number | undefined {
+  const leftMs = [observed.certificate, observed.clientCertificate]
+    .map((found) => (found?.renewAtMs ?? 0) - now.getTime())
+    .filter((ms) => ms > 0);
+  return leftMs.length === 0 ? undefined : Math.min(...leftMs);
+}
+
+function isCurrent(
+  found: ObservedCertificate,
+  trust: NonNullable<Observed["trust"]>,
+  now: Date,
+): boolean {
+  const isTrusted = found.bundle === trust.bundle && found.issuer === trust.issuer;
+  return isTrusted && now.getTime() < found.renewAtMs;
 }
 
 function membersCertificateCall({ collection }: Observed, clusterUid: string): CollectionCall {

@@ -112,7 +112,12 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
   if (nodes === undefined) {
     const { calls } = certificate;
     const progress = storesProgress(observed);
-    const wake = lacksPods(observed) ? { wakeAtMs: now.getTime() + LOOK_AGAIN_MS } : {};
+    const wakeAtMs = earliest(
+      certificate.wakeAtMs,
+      now,
+      lacksPods(observed) ? LOOK_AGAIN_MS : undefined,
+    );
+    const wake = wakeAtMs === undefined ? {} : { wakeAtMs };
     return { ...stay, nodes: nodesToAsk(observed), calls, troubles: [], progress, ...wake };
   }
   const members = planMembers(observed, nodes.record, { meta, groups });

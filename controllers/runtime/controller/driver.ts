@@ -204,6 +204,7 @@ export class Driver {
       ...(statusWaitMs > 0 ? [statusWaitMs] : []),
       ...(follows ? [waitMs] : []),
       ...afterCallsMs,
+      ...(outcome.kind === "applied" ? [] : this.#urgentAfterMs(pass)),
     ]);
   }
 
@@ -215,8 +216,14 @@ export class Driver {
     const hasCalled = await this.#callUrgent(pass, signal);
     if (statusWaitMs > 0) return { kind: "refused", retryAfterMs: statusWaitMs };
     // No event follows a call that had no effect.
-    if (refusal.isPolled !== true && !hasCalled) return { kind: "refused" };
-    return { kind: "done", requeueAfterMs: REFUSED_RETRY_MS };
+    if (refusal.isPolled === true || hasCalled) return { kind: "done", requeueAfterMs: REFUSED_RETRY_MS };
+    return sooner({ kind: "refused" }, this.#urgentAfterMs(pass));
+  }
+
+  /** The delay until more urgent calls are due, if any are. */
+  #urgentAfterMs(pass: Pass): readonly number[] {
+    const afterMs = this.#steps.spec.urgentAfterMs?.(pass.observed, pass.plannedAt);
+    return afterMs === undefined ? [] : [afterMs];
   }
 
   #tellActions(pass: Pass, outcome: Outcome): void {

@@ -254,3 +254,23 @@ it("a failed urgent call does not hide the error of its pass", async () => {
   expect(status()?.conditions?.[0]?.message).toBe("the API answered 503");
   expect(notes()).toContain("the CA is away");
 });
+
+it.each([{ refused: HALTED }, { held: HALTED }])(
+  "an urgent call wakes a pass that is %j",
+  async (halt) => {
+    const act = jest.fn(() => Promise.resolve());
+    const leftMs = (now: Date) => dueAtMs - now.getTime();
+    const { clock } = setUp({
+      computeStatus,
+      render: () => halt,
+      urgentCalls: (_object, now) => (leftMs(now) > 0 ? [] : ["renew"]),
+      urgentAfterMs: (_object, now) => (leftMs(now) > 0 ? leftMs(now) : undefined),
+      act,
+    });
+    const dueAtMs = clock.nowMs() + 100_000;
+    await clock.advance(99_000);
+    expect(act).not.toHaveBeenCalled();
+    await clock.advance(2_000);
+    expect(act).toHaveBeenCalledTimes(1);
+  },
+);

@@ -477,6 +477,9 @@ export class ControllerRunner {
         reconciles.inc({ controller, result: "success" });
         if (result.retryAfterMs === undefined) queue.succeeded(key);
         else queue.addFailed(key, result.retryAfterMs);
+        if (result.requeueAfterMs !== undefined) {
+          queue.addAfter(key, this.#limits.requeueMs(key, result.requeueAfterMs), "background");
+        }
         break;
       case "failed":
         reconcileErrors.inc({ controller });

@@ -56,7 +56,7 @@ export interface StepsOptions {
 
 /** The result of a reconcile pass. */
 export interface PassResult {
-  /** `refused` waits for an edit, or for `retryAfterMs` where that is given. */
+  /** `refused` waits for an edit, or for one of the delays where that is given. */
   readonly kind: "done" | "gone" | "refused" | "failed";
   readonly requeueAfterMs?: number;
   /** The minimum time that the queue waits before a retry. */

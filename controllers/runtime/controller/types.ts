@@ -441,6 +441,11 @@ export interface Controller<
    */
   urgentCalls?(observed: Observed, now: Date): readonly Call[];
   /**
+   * The time until an urgent call is due without any event, such as the renewal of a certificate.
+   * A refused or held object gets another pass then. Pure.
+   */
+  urgentAfterMs?(observed: Observed, now: Date): number | undefined;
+  /**
    * Makes these calls in order. Each is idempotent; results come back through `observe` only, which
    * runs again afterwards. If only new calls are planned then, another pass follows, up to 8 times
    * in a row. To wait for a late effect, use `requeueAfterMs`.
