@@ -334,7 +334,7 @@ spec:
                       properties:
                         class:
                           description: "StorageClass of the claims. It can change until a claim is bound. Default: the
-                            cluster's default."
+                            cluster's."
                           type: string
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           maxLength: 253
@@ -3209,7 +3209,7 @@ spec:
                       properties:
                         class:
                           description: "StorageClass of the claims. It can change until a claim is bound. Default: the
-                            cluster's default."
+                            cluster's."
                           type: string
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           maxLength: 253

@@ -934,7 +934,8 @@ spec:
                       type: object
                       properties:
                         class:
-                          description: "StorageClass of the claims. Default: the cluster's default."
+                          description: "StorageClass of the claims. It can change until a claim is bound. Default: the
+                            cluster's."
                           type: string
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           maxLength: 253
@@ -946,8 +947,9 @@ spec:
                             - Volume
                             - Memory
                         size:
-                          description: "Volume: size of each data pod's claim; can only grow. Memory: limit per data pod; a
-                            change recreates the pods. Default 1Gi."
+                          description: "Volume: minimum size of each data pod's claim; smaller claims grow, larger ones are
+                            kept. Memory: limit per data pod; a change recreates the pods. Default
+                            1Gi."
                           anyOf:
                             - type: integer
                             - type: string
@@ -1491,7 +1493,8 @@ spec:
                   type: object
                   properties:
                     class:
-                      description: "StorageClass of the claims. Default: the cluster's default."
+                      description: "StorageClass of the claims. It can change until a claim is bound. Default: the
+                        cluster's."
                       type: string
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       maxLength: 253
@@ -1503,8 +1506,8 @@ spec:
                         - Volume
                         - Memory
                     size:
-                      description: "Volume: size of each data pod's claim; can only grow. Memory: limit per data pod; a
-                        change recreates the pods. Default 1Gi."
+                      description: "Volume: minimum size of each data pod's claim; smaller claims grow, larger ones are
+                        kept. Memory: limit per data pod; a change recreates the pods. Default 1Gi."
                       anyOf:
                         - type: integer
                         - type: string
@@ -1646,18 +1649,6 @@ spec:
                     oldSelf.storage.provider : 'Volume')"
                   message: "storage.provider is immutable: copy the objects into a new class"
                   fieldPath: .storage.provider
-                - rule: "(has(self.storage) && has(self.storage.class) ? self.storage.class : '') ==
-                    (has(oldSelf.storage) && has(oldSelf.storage.class) ? oldSelf.storage.class :
-                    '')"
-                  message: "storage.class is immutable: claims cannot change their StorageClass; copy the objects into
-                    a new collection"
-                  fieldPath: .storage.class
-                - rule: "(has(self.storage) && has(self.storage.provider) && self.storage.provider == 'Memory') ||
-                    quantity(string((has(self.storage) && has(self.storage.size) ? self.storage.size
-                    : '1Gi'))).compareTo(quantity(string((has(oldSelf.storage) &&
-                    has(oldSelf.storage.size) ? oldSelf.storage.size : '1Gi')))) >= 0"
-                  message: "storage.size cannot shrink: claims only grow (default 1Gi)"
-                  fieldPath: .storage.size
                 - rule: (has(self.suspend) && self.suspend) || !has(self.resolvedClass) ||
                     !has(self.resolvedClass.consistency) || (self.resolvedClass.consistency !=
                     'Strong' || !has(self.shardType) || self.shardType != 'Mst' ||

@@ -185,8 +185,8 @@ export function classRuntimeController(
         : refusal,
     calls: (decided) => [...decided.logReads, ...decided.bundleCalls],
     urgentCalls: (observed) => [
-      ...(observed.caRenewal === undefined ? [] : [observed.caRenewal]),
       ...upkeepOf(observed),
+      ...(observed.caRenewal === undefined ? [] : [observed.caRenewal]),
     ],
     keepsReady: true,
     act: async (calls, _port, signal) => {

@@ -89,7 +89,7 @@ export function opackageController(sites: SiteSettings): AnyController {
     permissions: [...ERASURE_PERMISSIONS, ...(isLocalOnly ? [] : [READS_SOURCES])],
     served: OPACKAGE_SERVED,
     unserved: OPACKAGE_UNSERVED,
-    statusRecords: ["remoteRuntimes"],
+    statusRecords: ["erasable", "remoteRuntimes"],
     port,
     defaults: undefined,
     async observe(key, reader) {

@@ -58,6 +58,16 @@ async function breakGateway(name: string, cause: S3GatewayProblem["cause"], coun
   await world.settle();
 }
 
+it("a store shows that its serving index refuses another StorageClass", async () => {
+  await start();
+  const problems = [{ reason: "Unsupported", path: "spec.storage.class", message: "undo this" }];
+  world.report(INDEX_KINDS.collections, INDEX, { problems });
+  await world.settle();
+  expect(world.condition(STORES, STORE, "Stalled")?.message).toBe(
+    "spec.index.storageClassName: undo this",
+  );
+});
+
 describe("a store and its bucket show", () => {
   beforeEach(() => start());
 

@@ -59,3 +59,12 @@ describe("deleteExactly", () => {
     await expect(gone).rejects.toMatchObject({ status: 403 });
   });
 });
+
+it("an object that has changed since the given version stays", async () => {
+  const { server, client } = setUp();
+  server.userApply(KINDS.Pod, pod);
+  const { uid = "", resourceVersion } = server.read(KINDS.Pod, key)?.metadata ?? {};
+  server.userPatch(KINDS.Pod, key, { spec: { nodeName: "node-1" } });
+  expect(await deleteExactly(client, KINDS.Pod, { ...key, uid, resourceVersion })).toBe("conflict");
+  expect(server.read(KINDS.Pod, key)).toBeDefined();
+});

@@ -216,7 +216,8 @@ export class Driver {
     const hasCalled = await this.#callUrgent(pass, signal);
     if (statusWaitMs > 0) return { kind: "refused", retryAfterMs: statusWaitMs };
     // No event follows a call that had no effect.
-    if (refusal.isPolled === true || hasCalled) return { kind: "done", requeueAfterMs: REFUSED_RETRY_MS };
+    if (refusal.isPolled === true || hasCalled)
+      return { kind: "done", requeueAfterMs: REFUSED_RETRY_MS };
     return sooner({ kind: "refused" }, this.#urgentAfterMs(pass));
   }
 

@@ -133,7 +133,6 @@ const SINCE_WHEN = "the generation says since when a member has held its replica
 /** Properties whose former value stays in effect after their removal, each with the reason. */
 export const REMEMBERED: ByProperty<string> = {
   OPackage: {
-    "classes[].storage.class": "a StatefulSet keeps the class of its claims",
     "deployments[].members[].template": NEVER_LOWERED,
     "deployments[].environments": "what is placed stays where it is",
     "deployments[].partitions": "partitions that hold data stay",
@@ -157,6 +156,7 @@ export const REMEMBERED: ByProperty<string> = {
 export const CHOSEN_ONCE: ByProperty<string> = {
   OPackage: {
     "classes[].partitioning": "a collection keeps it, by a rule of its own kind",
+    "classes[].storage.class": "bound claims keep their StorageClass",
     "deployments[].availableEnvironments": "what is placed stays where it is",
     "deployments[].grid": "objects move only by backup and restore",
     "deployments[].requirements.locality.regions": "what is placed stays where it is",

@@ -6,6 +6,7 @@ import type { Mutant } from "#hack/mutants/model.ts";
 import { APPLY_MUTANTS } from "./apply.ts";
 import { CACHE_MUTANTS } from "./cache.ts";
 import { CLIENT_MUTANTS } from "./client.ts";
+import { CORRECTION_MUTANTS } from "./corrections.ts";
 import { ERASURE_MUTANTS } from "./erasure.ts";
 import { KIND_MUTANTS } from "./kinds.ts";
 import { LIFECYCLE_MUTANTS } from "./lifecycle.ts";
@@ -21,6 +22,7 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
   ...APPLY_MUTANTS,
   ...PASS_MUTANTS,
   ...STATUS_MUTANTS,
+  ...CORRECTION_MUTANTS,
   ...LIFECYCLE_MUTANTS,
   ...KIND_MUTANTS,
   ...ERASURE_MUTANTS,

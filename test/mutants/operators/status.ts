@@ -23,8 +23,8 @@ export const STATUS_MUTANTS: readonly Mutant[] = [
     id: "status-of-the-past",
     breaks: "a status about an older object lands on its successor",
     file: WRITER,
-    find: "        expect: { uid, resourceVersion },\n",
-    replace: "        expect: { uid },\n",
+    find: "{ uid, resourceVersion: await this.#takeOver(live, signal) }",
+    replace: "{ uid }",
     killers: [
       inRunner(
         "objects that change under a pass a status never lands on a successor of the same name",

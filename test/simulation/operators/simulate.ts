@@ -5,6 +5,7 @@ import type { Sabotage, SimulationReport } from "#controllers/runtime/testing/in
 import { simulate as run } from "#controllers/runtime/testing/index.ts";
 
 import { burstSimulation } from "./bursts.ts";
+import { correctionSimulation } from "./corrections/simulation.ts";
 import { moveSimulation } from "./moves.ts";
 import { oaasSimulation } from "./oaas.ts";
 import { rawstorSimulation } from "./rawstor/rawstor.ts";
@@ -61,6 +62,9 @@ const SIEVED_EVERY = 99;
 /** One in this many seeds moves a data pod to another node. */
 const MOVE_EVERY = 97;
 
+/** One in this many seeds corrects mistakes, and renews the CA beside halted objects. */
+const CORRECTION_EVERY = 19;
+
 /** Runs one seed. */
 export function simulate(options: RunOptions): Promise<SimulationReport> {
   const { seed } = options;
@@ -73,6 +77,7 @@ export function simulate(options: RunOptions): Promise<SimulationReport> {
     ends: [seed % ENDS < RESTS ? "rest" : "restart"] as const,
   };
   if (seed % MOVE_EVERY === 0) return run(moveSimulation({ ...common, ...options }));
+  if (seed % CORRECTION_EVERY === 0) return run(correctionSimulation({ ...common, ...options }));
   if (seed % SHARES < RAWSTOR_SHARE) {
     if (isSieved) return rawstorSieve({ ...common, ...options });
     return run(rawstorSimulation({ steps: RAWSTOR_STEPS, ...common, ...options }));

@@ -1,6 +1,8 @@
 // The operators' simulation, as `npm run sim` runs it.
 import type { SeedOptions, Suite } from "../run/suite.ts";
 import { BUGS } from "./bugs.ts";
+import { CORRECTION_BUGS } from "./corrections/bugs.ts";
+import { correctionSimulation } from "./corrections/simulation.ts";
 import { oaasSimulation } from "./oaas.ts";
 import { simulate } from "./simulate.ts";
 import { simulate as run } from "#controllers/runtime/testing/index.ts";
@@ -37,11 +39,13 @@ export const suite: Suite = {
   },
   async runSeed({ bug: name, ...options }: SeedOptions) {
     if (name === undefined) return simulate(options);
-    const bug = BUGS.find((one) => one.name === name);
+    const bugs = [...BUGS, ...CORRECTION_BUGS];
+    const bug = bugs.find((one) => one.name === name);
     if (bug === undefined) {
-      throw new Error(`no such bug; there are: ${BUGS.map((one) => one.name).join("; ")}`);
+      throw new Error(`no such bug; there are: ${bugs.map((one) => one.name).join("; ")}`);
     }
     const { script, sabotage, caughtBy: stopAt } = bug;
+    if (CORRECTION_BUGS.includes(bug)) return run(correctionSimulation({ ...options, sabotage }));
     if (script === undefined) return simulate({ ...options, sabotage, stopAt });
     return run(oaasSimulation({ ...options, sabotage, stopAt, script }));
   },

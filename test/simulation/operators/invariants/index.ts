@@ -8,6 +8,7 @@ import { generations } from "./generations.ts";
 import { oneGeneration } from "./one-generation.ts";
 import { refusedUntouched } from "./refused-untouched.ts";
 import { retention } from "./retention.ts";
+import { statusAccepted } from "./status-accepted.ts";
 
 /** All invariants. Each is defined in its own file, which names its source. */
 export const INVARIANTS: readonly Invariant<World>[] = [
@@ -17,4 +18,5 @@ export const INVARIANTS: readonly Invariant<World>[] = [
   oneGeneration,
   refusedUntouched,
   retention,
+  statusAccepted,
 ];

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import type { Pod } from "kubernetes-types/core/v1.js";
+import type { PersistentVolumeClaimSpec, Pod } from "kubernetes-types/core/v1.js";
 
 import { present } from "#controllers/objects/index.ts";
 import { HOSTNAME_LABEL } from "#controllers/odgm-collection/plan/locations.ts";
@@ -40,6 +40,8 @@ const UNSCHEDULABLE = {
 export class SimCluster {
   /** Set by a script: a deleted claim then stays until its pod is gone. */
   protectsClaims = false;
+  /** Set by a script: a claim for which this is false gets no volume, and its pod no node. */
+  provisions: (claim: PersistentVolumeClaimSpec) => boolean = () => true;
   readonly scheduler: SimScheduler;
   readonly #server: FakeApiServer;
   readonly #clock: FakeClock;
@@ -186,7 +188,7 @@ export class SimCluster {
           ownerReferences,
           ...protection,
         },
-        spec: present({ ...template.spec, volumeName }),
+        spec: present({ ...(live ?? template).spec, volumeName }),
       } as KubeObject,
       KCM,
     );
@@ -233,7 +235,9 @@ export class SimCluster {
       namespace,
       name: `data-${key.name}`,
     });
-    const nodeName = this.scheduler.choose(pod, claim?.spec?.volumeName);
+    const asked = (claim ?? set.spec?.volumeClaimTemplates?.[0])?.spec ?? {};
+    const hasDisk = asked.volumeName !== undefined || this.provisions(asked);
+    const nodeName = hasDisk ? this.scheduler.choose(pod, asked.volumeName) : undefined;
     this.#keepClaim(set, ordinal, nodeName);
     if (live === undefined) {
       const spec = present({ ...pod.spec, nodeName });

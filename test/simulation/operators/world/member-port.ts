@@ -45,12 +45,13 @@ export function simCollectionPort(
   host: Host<unknown>,
   fleet: Fleet,
   network: MemberNetwork,
+  keeper = simKeeper(host.client),
 ): OperatorCollectionPort {
   const pool = new MemberPool<PortMember>(
     (target, onChange) => new SimMember(target, onChange, { host, fleet, network }),
     host.process,
   );
-  return new OperatorCollectionPort(pool, simKeeper(host.client), host.client);
+  return new OperatorCollectionPort(pool, keeper, host.client);
 }
 
 /** Issues certificates of which only the annotations matter. */
