@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { eventually, waitCondition, type AnyObject } from "./support/kube.ts";
 import { classOf, packageYaml } from "./support/package.ts";
 import { openRunbook } from "./support/runbook.ts";
-import { openWorld, type World } from "./support/world.ts";
+import { openWorld, scaleOperator, type World } from "./support/world.ts";
 
 const ready = { type: "Ready", status: "True" };
 const CHILDREN =
@@ -18,6 +18,7 @@ beforeAll(async () => {
 }, 600_000);
 
 afterAll(async () => {
+  await scaleOperator(world, 2);
   await world.dispose();
 }, 300_000);
 
@@ -28,6 +29,25 @@ async function deploy(
 ): Promise<void> {
   await kube.apply(packageYaml({ name, deletionPolicy }));
   await waitCondition(kube, { kind: "opackage", name }, ready, 180_000);
+}
+
+/** Deploys a package without functions, and stores its name in the object `kept`. */
+async function fill(name: string, kube = world.kube): Promise<void> {
+  await kube.apply(packageYaml({ name, deletionPolicy: "Delete", functions: [] }));
+  await waitCondition(kube, { kind: "opackage", name }, ready, 180_000);
+  await store(classOf(name), "kept", { x: name });
+}
+
+async function edit(name: string, patch: readonly object[], kube = world.kube): Promise<void> {
+  await kube.run("patch", "opackage", name, "--type=json", "-p", JSON.stringify(patch));
+}
+
+async function erased(bound: readonly AnyObject[], kube = world.kube): Promise<void> {
+  expect(bound.length).toBeGreaterThan(0);
+  await eventually("claims gone and volumes wiped", 60_000, async () => {
+    const found = [...(await claims(kube)), ...(await volumesClaimedBy(bound))];
+    return found.length === 0 ? true : undefined;
+  });
 }
 
 async function left(name: string): Promise<readonly AnyObject[]> {
@@ -97,12 +117,7 @@ describe("deletionPolicy Delete", () => {
       await store(classOf(name), "a", { x: "1" });
       await world.kube.run("delete", "opackage", name, `--cascade=${cascade}`, "--wait=true");
       await gone(name);
-      await eventually("claims gone", 60_000, async () =>
-        (await claims()).length === 0 ? true : undefined,
-      );
-      await eventually("volumes wiped", 60_000, async () =>
-        (await volumesClaimedBy(bound)).length === 0 ? true : undefined,
-      );
+      await erased(bound);
       // A new package of the same name starts empty, without any of the old data.
       await deploy(name, "Delete");
       expect(await world.gateway.entries(classOf(name), "a")).toBeUndefined();
@@ -111,6 +126,161 @@ describe("deletionPolicy Delete", () => {
     },
     420_000,
   );
+
+  it("erases a removed deployment, and a grid with its namespace", async () => {
+    const kube = world.kube.in("e2e-deletion-grid");
+    await world.kube.run("create", "namespace", kube.namespace);
+    const deployments = ["a", "b"].map((name) => {
+      return { name, class: name.toUpperCase(), grid: "main", deletionPolicy: "Delete" };
+    });
+    const classes = ["A", "B"].map((name) => ({ name, storage: { size: "128Mi" } }));
+    const type = { apiVersion: "oaas.io/v1alpha1", kind: "OPackage" };
+    await kube.apply(
+      JSON.stringify({ ...type, metadata: { name: "grid" }, spec: { classes, deployments } }),
+    );
+    await fill("removed");
+    await waitCondition(kube, { kind: "opackage", name: "grid" }, ready, 180_000);
+    const [own, shared] = [await claims(), await claims(kube)];
+    await edit("removed", [{ op: "remove", path: "/spec/deployments/0" }]);
+    await world.kube.run("delete", "namespace", kube.namespace, "--timeout=180s");
+    await erased(own);
+    await erased(shared, kube);
+    await world.kube.run("delete", "opackage", "removed");
+  }, 420_000);
+
+  it("leaves a volume that was provided with the reclaim policy Retain", async () => {
+    const all = await world.kube.list("persistentvolumes");
+    const free = all.filter(({ status }) => status?.["phase"] === "Available");
+    const provide = async (policy: string): Promise<void> => {
+      const spec = { persistentVolumeReclaimPolicy: policy };
+      const names = free.map(({ metadata }) => metadata.name);
+      await world.kube.run("patch", "pv", ...names, "--type=merge", "-p", JSON.stringify({ spec }));
+    };
+    await provide("Retain");
+    try {
+      await fill("provided");
+      const volumes = await volumesOf(await claims());
+      await world.kube.run("delete", "opackage", "provided");
+      await eventually("the volume to be released", 60_000, async () =>
+        (await phases(volumes)).join() === "Released" ? true : undefined,
+      );
+      const volume = await world.kube.get("pv", String(volumes[0]));
+      expect([await claims(), volume?.spec?.["persistentVolumeReclaimPolicy"]]).toEqual([
+        [],
+        "Retain",
+      ]);
+    } finally {
+      await provide("Delete");
+    }
+  }, 420_000);
+});
+
+describe("a package that is set to Retain just before it goes keeps its objects", () => {
+  const RETAIN = { op: "replace", path: "/spec/deployments/0/deletionPolicy", value: "Retain" };
+  /** What else the commit with Retain has, by the name of the package. */
+  const COMMITS = {
+    plain: [],
+    suspended: [{ op: "add", path: "/spec/suspend", value: true }],
+    mistaken: [{ op: "add", path: "/spec/classes/0/parents", value: ["Nowhere"] }],
+  };
+  const NAMES = Object.keys(COMMITS);
+
+  /** Sets Retain on each package, and calls `end` right after that. */
+  async function retainAnd(
+    end: (name: string) => Promise<unknown>,
+    kube = world.kube,
+  ): Promise<void> {
+    await Promise.all(
+      Object.entries(COMMITS).map(async ([name, more]) => {
+        await edit(name, [RETAIN, ...more], kube);
+        await end(name);
+      }),
+    );
+  }
+
+  async function applyAgain(name: string, kube = world.kube): Promise<void> {
+    await kube.apply(packageYaml({ name, deletionPolicy: "Delete", functions: [] }));
+  }
+
+  async function expectObject(name: string, kube = world.kube): Promise<void> {
+    await waitCondition(kube, { kind: "opackage", name }, ready, 180_000);
+    const found = await eventually("the object", 60_000, () =>
+      world.gateway.entries(classOf(name), "kept"),
+    );
+    expect(found).toEqual({ x: name });
+  }
+
+  async function expectAllBack(): Promise<void> {
+    await Promise.all(
+      NAMES.map(async (name) => {
+        await gone(name);
+        await applyAgain(name);
+        await expectObject(name);
+      }),
+    );
+  }
+
+  const remove = (name: string) => world.kube.run("delete", "opackage", name, "--wait=false");
+  const untilGone = () =>
+    world.kube.run("wait", "--for=delete", "opackages", "--all", "--timeout=120s");
+
+  it("with the operator running", async () => {
+    await Promise.all(NAMES.map((name) => fill(name)));
+    await retainAnd(remove);
+    await untilGone();
+    await expectAllBack();
+  }, 420_000);
+
+  it("with the operator stopped, also if only its deployment is removed", async () => {
+    await scaleOperator(world, 0);
+    const removal = [{ op: "remove", path: "/spec/deployments/0" }];
+    await retainAnd((name) => (name === "plain" ? edit(name, removal) : remove(name)));
+    await scaleOperator(world, 2);
+    await eventually("an Event that names the kept data", 120_000, async () => {
+      const events = await world.kube.run("get", "events", "--field-selector=reason=DataKept");
+      return events.includes(`the objects of ${classOf("plain")} are kept`) ? true : undefined;
+    });
+    await world.kube.run("delete", "opackages", "--all");
+    await expectAllBack();
+    const bound = await claims();
+    await world.kube.run("delete", "opackages", "--all");
+    await erased(bound);
+  }, 420_000);
+
+  it("with its namespace deleted", async () => {
+    const NS = "e2e-deletion-burst";
+    const kube = world.kube.in(NS);
+    await world.kube.run("create", "namespace", NS);
+    await Promise.all(NAMES.map((name) => fill(name, kube)));
+    const kept = await claims(kube);
+    await retainAnd(() => Promise.resolve(), kube);
+    await world.kube.run("delete", "namespace", NS, "--timeout=180s");
+
+    const page = await openRunbook("restore-after-namespace-deletion", world.cluster);
+    await page.run("kubectl create namespace", { NS });
+    for (const { metadata, spec = {} } of kept) {
+      const [VOLUME, CLASS] = [String(spec["volumeName"]), String(spec["storageClassName"])];
+      const COLLECTION = String(metadata.labels?.["app.kubernetes.io/instance"]);
+      const PACKAGE = COLLECTION.slice(0, COLLECTION.indexOf("-"));
+      await page.run("kubectl patch pv", { VOLUME });
+      await page.run("kubectl apply", {
+        NS,
+        VOLUME,
+        CLAIM: metadata.name,
+        COLLECTION,
+        CLASS,
+        SIZE: "128Mi",
+      });
+      await applyAgain(PACKAGE, kube);
+      const stalled = { type: "Stalled", status: "True", reason: "IdentityLost" };
+      await waitCondition(kube, { kind: "odgmcollection", name: COLLECTION }, stalled, 60_000);
+      await page.run("kubectl annotate odgmcollection", { NS, COLLECTION, PACKAGE });
+    }
+    await Promise.all(NAMES.map((name) => expectObject(name, kube)));
+    const bound = await claims(kube);
+    await world.kube.run("delete", "namespace", NS, "--timeout=180s");
+    await erased(bound, kube);
+  }, 600_000);
 });
 
 /** Resolves once the object is acknowledged: a gateway may hear of a new class a moment later. */

@@ -7,7 +7,7 @@ import { BLOCKS, blocksOfSteps, Tutorial } from "#test/support/operator-tutorial
 import { loadProjectImage } from "./support/dockerfile-image.ts";
 import { eventually, waitCondition } from "./support/kube.ts";
 import { classOf, packageYaml } from "./support/package.ts";
-import { openWorld, type World } from "./support/world.ts";
+import { openWorld, scaleOperator, type World } from "./support/world.ts";
 
 const ready = { type: "Ready", status: "True" };
 let world: World;
@@ -26,20 +26,9 @@ async function leader(): Promise<string> {
   return String(lease?.spec?.["holderIdentity"] ?? "");
 }
 
-async function scaleOperator(replicas: number): Promise<void> {
-  await world.system.run("scale", "deployment", "oaas-operator", `--replicas=${replicas}`);
-  const selector = "app.kubernetes.io/name=oaas-operator";
-  await eventually(`${replicas} operators`, 120_000, async () => {
-    const pods = await world.system.list("pods", selector);
-    return pods.length === replicas ? true : undefined;
-  });
-  if (replicas > 0)
-    await world.system.run("rollout", "status", "deployment/oaas-operator", "--timeout=120s");
-}
-
 describe("a leader that is killed in the middle of a rollout", () => {
   it("is followed by the other replica, which finishes", async () => {
-    await scaleOperator(2);
+    await scaleOperator(world, 2);
     const before = await eventually("a leader", 60_000, async () => (await leader()) || undefined);
     await world.kube.apply(packageYaml({ name: "rollout", deletionPolicy: "Delete" }));
     await world.system.run("delete", "pod", before, "--grace-period=0", "--force");
@@ -53,7 +42,7 @@ describe("a leader that is killed in the middle of a rollout", () => {
 
 describe("while the operator is away", () => {
   it("a gateway that starts serves, and what was deleted goes when it is back", async () => {
-    await scaleOperator(0);
+    await scaleOperator(world, 0);
     await world.system.run("delete", "pods", "-l", "app.kubernetes.io/name=gateway", "--wait=true");
     await world.system.run("rollout", "status", "deployment/gateway", "--timeout=120s");
     const answer = await eventually("an answer without an operator", 90_000, async () => {
@@ -69,7 +58,7 @@ describe("while the operator is away", () => {
       const found = await world.kube.list(kinds);
       return found.length === 0 ? true : undefined;
     });
-    await scaleOperator(2);
+    await scaleOperator(world, 2);
   }, 480_000);
 });
 

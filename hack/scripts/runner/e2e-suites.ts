@@ -180,7 +180,6 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
     name: "deletion",
     minutes: 6,
     images: FUNCTIONS,
-    isNamespaced: true,
     about: [...OPERATOR, ...RUNBOOKS],
   },
 ];

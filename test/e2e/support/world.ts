@@ -100,6 +100,17 @@ export async function oneGatewayLess({ system }: World): Promise<void> {
   await system.run("scale", "deployment", "gateway", "--replicas=2");
 }
 
+/** Runs this many replicas of the oaas operator. The installation has two. */
+export async function scaleOperator({ system }: World, replicas: number): Promise<void> {
+  await system.run("scale", "deployment", "oaas-operator", `--replicas=${replicas}`);
+  await eventually(`${replicas} operators`, 120_000, async () => {
+    const pods = await system.list("pods", "app.kubernetes.io/name=oaas-operator");
+    return pods.length === replicas ? true : undefined;
+  });
+  if (replicas > 0)
+    await system.run("rollout", "status", "deployment/oaas-operator", "--timeout=120s");
+}
+
 /** This host's address in the network of the nodes, at which pods reach it. */
 export function hostAddress({ gateways }: World): string {
   const [node = ""] = gateways.values();
