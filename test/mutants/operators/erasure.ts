@@ -111,7 +111,9 @@ const OF_ALL_ROOTS: readonly Mutant[] = [
     file: "controllers/erasure/finalizer.ts",
     find: "condemns: () => saysDelete(object)",
     replace: "condemns: () => true",
-    killers: scenario("a ClassRuntime keeps its data if Retain comes just before the deletion"),
+    killers: scenario(
+      "a ClassRuntime waits for the operator under Delete, and heeds a Retain until then",
+    ),
   },
 ];
 
@@ -251,8 +253,8 @@ const OF_COLLECTIONS: readonly Mutant[] = [
     id: "class-mark-survives-rollback",
     breaks: "a grid drops a marked class that an older operator has served again",
     file: GRID_STAMPS,
-    find: " && stamp.uid === owner",
-    replace: "",
+    find: " && stamp.uid === owner,",
+    replace: ",",
     killers: inGrid("the generation of a grid heeds no mark of another owner"),
   },
 ];

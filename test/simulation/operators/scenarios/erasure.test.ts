@@ -414,9 +414,13 @@ describe("an erasure", () => {
 
   test("misses no edit that comes while the finalizer is being removed", async (s) => {
     s.world.sim.witnesses.push((_process, { method, path }) => {
-      if (method === "PATCH" && path.endsWith("/opackages/shop")) s.git.remove("A");
+      if (method !== "PATCH" || !path.endsWith("/opackages/shop")) return;
+      s.server.holdWatches(PACKAGES);
+      s.git.remove("A");
     });
     s.git.setPolicy("Retain");
+    await s.pass(1_000);
+    s.server.releaseWatches();
     await s.pass();
     expect(s.names(RUNTIMES)).toEqual([]);
   });
