@@ -25,4 +25,6 @@ export interface RemoteWrite {
    * only creates, so that it never overwrites an object that the caches do not show.
    */
   readonly uid: string | undefined;
+  /** For `Delete`: the observed version. A newer one stays, and its event starts another pass. */
+  readonly resourceVersion?: string | undefined;
 }

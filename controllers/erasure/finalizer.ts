@@ -1,13 +1,16 @@
 // The finalizer of a hand-written ClassRuntime or OdgmCollection that says Delete.
 import { ANNOTATIONS, REASONS } from "#api/meta/index.ts";
 import type { DataWrite, StampedData, Stored } from "#controllers/objects/index.ts";
-import { parentOf, planErasure } from "#controllers/objects/index.ts";
+import {
+  erasurePollMs,
+  keptDataEvents,
+  parentOf,
+  planErasure,
+} from "#controllers/objects/index.ts";
 import type { Finalizer, Reader } from "#controllers/runtime/index.ts";
 
 import type { ErasurePort } from "./port.ts";
 
-/** The delay before an erasure is looked at again. No cache shows all that it waits for. */
-export const ERASURE_POLL_MS = 1_000;
 const ERASURE_TIMEOUT_MS = 10 * 60 * 1000;
 
 /** A ClassRuntime or an OdgmCollection. */
@@ -40,14 +43,22 @@ export function erasingFinalizer<
   return {
     name,
     needed: (observed) => saysDelete(objectOf(observed)),
-    finalize(observed) {
+    finalize(observed, now) {
       const object = objectOf(observed);
       const root = { object, condemns: () => saysDelete(object) };
-      const { writes, progress: message } = planErasure(root, observed.stamped ?? []);
-      if (message === undefined) return { kind: "done" };
+      const { stamped = [] } = observed;
+      const erasure = planErasure(root, stamped);
+      const { writes, progress: message } = erasure;
+      if (message === undefined) return { kind: "done", events: keptDataEvents(object, stamped) };
       const calls = writes.map((write) => toCall(write, observed));
       const reason = REASONS.Deleting;
-      return { kind: "waiting", reason, message, calls, requeueAfterMs: ERASURE_POLL_MS };
+      return {
+        kind: "waiting",
+        reason,
+        message,
+        calls,
+        requeueAfterMs: erasurePollMs(erasure, now),
+      };
     },
     timeoutMs: ERASURE_TIMEOUT_MS,
     escapeAnnotation: ANNOTATIONS.abandonOaas,

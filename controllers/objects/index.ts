@@ -114,7 +114,13 @@ export type { DeploymentInput, StatefulSetInput } from "./builders/workloads.ts"
 export { warningsOf } from "./diagnostics/warnings.ts";
 export type { Warning } from "./diagnostics/warnings.ts";
 export { withCrowding } from "./diagnostics/crowding.ts";
-export { finishWrites, NO_ERASURE, planErasure } from "./erasure/plan.ts";
+export {
+  DATA_KEPT,
+  erasurePollMs,
+  finishWrites,
+  keptDataEvents,
+  planErasure,
+} from "./erasure/plan.ts";
 export type { DataUsers, Erasure, StampedData } from "./erasure/plan.ts";
 export { isCondemned, parentOf, rootLabel, stampsOf, withStamps } from "./erasure/stamps.ts";
 export type { Stamp, Stored } from "./erasure/stamps.ts";

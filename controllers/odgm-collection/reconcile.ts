@@ -14,7 +14,7 @@ import { FIELD_MANAGERS, FINALIZERS, LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_ADDRESS_SELECTOR } from "#api/workload/oaas/classes/class-address.ts";
 import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
-import { ERASURE_POLL_MS, erasingFinalizer } from "#controllers/erasure/finalizer.ts";
+import { erasingFinalizer } from "#controllers/erasure/finalizer.ts";
 import {
   ERASURE_PERMISSIONS,
   KEEPS_ALL_DATA,
@@ -166,12 +166,19 @@ async function withErasure(
   return { ...observed, stamped: await observeErasure(observed, reader, erasure) };
 }
 
-/** The plan of a pass. The upkeep comes first, so that no store or class precedes its stamps. */
+/** The delay until the upkeep is tried again, in case that no event follows its writes. */
+const UPKEEP_RETRY_MS = 1_000;
+
+/** The plan of a pass. No store is formatted unless the upkeep has retained its volume. */
 function planPass(observed: ObservedShared, now: Date): PlanFor {
   const planned = planShared(observed, now);
   const upkeep = planUpkeep(observed);
-  const wake = upkeep.length === 0 ? {} : { wakeAtMs: now.getTime() + ERASURE_POLL_MS };
-  const calls = [...upkeep, ...planned.calls];
+  const wake = upkeep.length === 0 ? {} : { wakeAtMs: now.getTime() + UPKEEP_RETRY_MS };
+  const calls = [
+    ...planned.calls.filter(({ kind }) => kind !== "format"),
+    ...upkeep,
+    ...planned.calls.filter(({ kind }) => kind === "format"),
+  ];
   return { ...planned, ...wake, calls, collection: observed.collection };
 }
 

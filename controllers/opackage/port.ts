@@ -74,9 +74,9 @@ export async function writeRemote(
   assert(owner !== undefined, "writes need a package");
   const contents = new Map<string, Live<ConfigMap>>();
   const writes: RemoteWrite[] = [];
-  for (const { op, cluster, uid, object, source } of calls) {
+  for (const { op, cluster, uid, resourceVersion, object, source } of calls) {
     if (source === undefined) {
-      writes.push({ op, cluster, uid, object });
+      writes.push({ op, cluster, uid, resourceVersion, object });
       continue;
     }
     const key = { namespace: owner.namespace, name: source.name };

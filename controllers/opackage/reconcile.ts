@@ -2,8 +2,8 @@
 
 import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS } from "#api/meta/index.ts";
 import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
-import { ERASURE_POLL_MS } from "#controllers/erasure/finalizer.ts";
 import { ERASURE_PERMISSIONS, KEEPS_ALL_DATA } from "#controllers/erasure/port.ts";
+import { DATA_KEPT, erasurePollMs } from "#controllers/objects/index.ts";
 import type { AnyController, EventDraft, Finalizer, Reader } from "#controllers/runtime/index.ts";
 import { defineController, index, KINDS, watch } from "#controllers/runtime/index.ts";
 
@@ -40,10 +40,10 @@ const IN_USE_MS_MAX = 24 * 60 * 60 * 1000;
 const FINALIZER: Finalizer<ObservedPackage, PackageCall, undefined> = {
   name: FINALIZERS.opackage,
   needed: needsFinalizer,
-  finalize(observed) {
+  finalize(observed, now) {
     const ending = planEnding(observed);
-    const isPolled = ending.kind === "waiting" && ending.isErasing === true;
-    return isPolled ? { ...ending, requeueAfterMs: ERASURE_POLL_MS } : ending;
+    if (ending.kind === "done" || ending.erasure === undefined) return ending;
+    return { ...ending, requeueAfterMs: erasurePollMs(ending.erasure, now) };
   },
   timeoutMs: IN_USE_MS_MAX,
   escapeAnnotation: ANNOTATIONS.abandonOaas,
@@ -110,8 +110,10 @@ export function opackageController(sites: SiteSettings): AnyController {
     act,
     events: (observed, decided, { kind }) =>
       kind === "applied" ? keptEvents(observed, decided) : [],
-    requeueAfterMs: (_observed, { removal, halt }) =>
-      removal.progress === undefined || halt !== undefined ? undefined : ERASURE_POLL_MS,
+    requeueAfterMs: (_observed, { removal, halt }, now) =>
+      removal.progress === undefined || halt !== undefined
+        ? undefined
+        : erasurePollMs(removal, now),
     computeStatus,
     finalizer: FINALIZER,
   });
@@ -147,7 +149,7 @@ async function act(
 function keptEvents(observed: ObservedPackage, { removal }: PackagePlan): readonly EventDraft[] {
   return removal.kept.map((key) => ({
     type: "Normal",
-    reason: "DataKept",
+    reason: DATA_KEPT,
     message: keptMessage(observed, key),
   }));
 }

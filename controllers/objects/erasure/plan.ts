@@ -16,6 +16,9 @@ import {
   type DataWrite,
 } from "./writes.ts";
 
+/** The reason of the Event about data that outlives what the user has removed. */
+export const DATA_KEPT = "DataKept";
+
 /** The stores of one OdgmCollection whose record or volumes have a root's stamp. */
 export interface StampedData {
   readonly namespace: string;
@@ -51,20 +54,45 @@ export interface Erasure {
   readonly writes: readonly DataWrite[];
   /** What the erasure is doing; undefined if nothing is left to do. */
   readonly progress: string | undefined;
+  /** When the deletion began that the erasure waits for, in RFC 3339. */
+  readonly waitingSince?: string | undefined;
+}
+
+const POLL_MS_MIN = 1_000;
+const POLL_MS_MAX = 30_000;
+
+/** The delay until an erasure is looked at again, as no cache shows all that it waits for. */
+export function erasurePollMs({ waitingSince }: Erasure, now: Date): number {
+  const waitedMs = waitingSince === undefined ? 0 : now.getTime() - Date.parse(waitingSince);
+  return Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, Math.round(waitedMs / 10)));
+}
+
+/** The Events about the data that a deleted root leaves behind. */
+export function keptDataEvents(
+  root: Stored,
+  found: readonly StampedData[],
+): readonly { readonly type: "Normal"; readonly reason: string; readonly message: string }[] {
+  return found.flatMap(({ record, collection }) => {
+    const kept = stampsOf(record).filter(({ isMarked }) => isMarked !== true);
+    if (!kept.some((stamp) => stamp.root === root.metadata?.uid)) return [];
+    const names = kept.map((stamp) => stamp.class).join(", ");
+    const message = `the claims of OdgmCollection ${collection} stay, with the data of ${names}`;
+    return [{ type: "Normal", reason: DATA_KEPT, message }];
+  });
 }
 
 /** The erasure that has nothing to do. */
-export const NO_ERASURE: Erasure = { writes: [], progress: undefined };
+const NO_ERASURE: Erasure = { writes: [], progress: undefined };
 
 /** Plans the erasure of all data that this root condemns, or has marked. */
 export function planErasure(root: Root, found: readonly StampedData[]): Erasure {
   const steps = found.map((data) =>
     data.record === undefined ? planVolumes(root, data) : planRecord(root, data, data.record),
   );
-  return {
-    writes: steps.flatMap(({ writes }) => writes),
-    progress: steps.find(({ progress }) => progress !== undefined)?.progress,
-  };
+  const busy = steps.filter(({ progress }) => progress !== undefined);
+  const first =
+    busy.find(({ waitingSince }) => waitingSince === undefined) ?? busy[0] ?? NO_ERASURE;
+  return { ...first, writes: steps.flatMap(({ writes }) => writes) };
 }
 
 /** Ends an erasure that is past its mark. Any controller may do so. */
@@ -140,10 +168,12 @@ function planUsers(root: Root, data: StampedData, stamps: readonly Stamp[]): Era
   const tops = new Set(stamps.flatMap((stamp) => chainOf(root, data, stamp)[0] ?? []));
   const [first] = tops;
   if (first === undefined) return undefined;
-  return {
-    writes: [...tops].filter((top) => !isGoing(top)).map(deleteWrite),
-    progress: `waiting for ${first.kind ?? ""} ${first.metadata?.name ?? ""} to go`,
-  };
+  return waitingFor(first, [...tops].filter((top) => !isGoing(top)).map(deleteWrite));
+}
+
+function waitingFor({ kind = "", metadata }: Stored, writes: readonly DataWrite[]): Erasure {
+  const progress = `waiting for ${kind} ${metadata?.name ?? ""} to go`;
+  return { writes, progress, waitingSince: metadata?.deletionTimestamp };
 }
 
 /** A condemned grid waits for other roots that are being deleted: they may mark their classes. */
@@ -154,12 +184,18 @@ function awaitedClass(
 ): Erasure | undefined {
   if (own === undefined || !isDoomed(root, data, own)) return undefined;
   const others = classes.filter((one) => one.root !== own.root && one.isMarked !== true);
-  const going = others.find((stamp) => chainOf(root, data, stamp).some(isGoing));
-  return going && { writes: [], progress: `waiting for the deletion of class ${going.class}` };
+  const going = others.flatMap((stamp) => chainOf(root, data, stamp)).find(isGoing);
+  return going && waitingFor(going, []);
 }
 
 /** Erases what a record stands for: volumes, claims and the records of goals. */
-function storeWrites({ namespace, collection, claims, volumes, users }: StampedData): DataWrite[] {
+function storeWrites(data: StampedData): readonly DataWrite[] {
+  const { namespace, collection, record, claims, users } = data;
+  // The volumes of an earlier record are judged by their own stamps, once this one has gone.
+  const volumes = data.volumes.filter(
+    (volume) =>
+      record === undefined || stampsOf(volume)[0]?.identity === stampsOf(record)[0]?.identity,
+  );
   const claimName = new RegExp(`^data-${collectionNames(namespace, collection).statefulSet}-\\d+$`);
   // An administrator may have bound a retained volume to another claim.
   const own = volumes.filter(

@@ -24,6 +24,8 @@ export interface Stamp {
   /** The name and uid of the OdgmCollection. */
   readonly collection?: string;
   readonly uid?: string;
+  /** The identity of the stores, as their record has it. Only the first stamp has one. */
+  readonly identity?: string;
   /** The name of its ClassRuntime, with that runtime's deployment and environment. */
   readonly runtime?: string;
   readonly deployment?: string;
@@ -33,7 +35,16 @@ export interface Stamp {
 }
 
 const ROOT_LABEL_PREFIX = `root.${OAAS_GROUP}/`;
-const TEXT_FIELDS = ["class", "root", "collection", "uid", "runtime", "deployment", "environment"];
+const TEXT_FIELDS = [
+  "class",
+  "root",
+  "collection",
+  "uid",
+  "identity",
+  "runtime",
+  "deployment",
+  "environment",
+];
 
 /** The key of the label by which a root finds its records and volumes. A grid may have several. */
 export function rootLabel(uid: string): string {

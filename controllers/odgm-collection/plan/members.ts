@@ -157,7 +157,7 @@ function emptyStore(
   return { trouble: { reason: REASONS.EmptyDisk, message, needsAnnotation: true } };
 }
 
-/** The upkeep retains a volume before any other call of the pass, but only one that it can see. */
+/** The upkeep retains a volume before its store is formatted, but only one that it can see. */
 function awaitsVolume({ pods, claims }: Observed, ordinal: number): boolean {
   if (!pods.some((pod) => pod.ordinal === ordinal && pod.hasClaim === true)) return false;
   return !claims.some((claim) => claim.ordinal === ordinal && claim.volume && !claim.deleting);

@@ -1,8 +1,8 @@
 // Keeps the data of a collection out of the garbage collector's reach, and stamps it for the one
-// object that may erase it. These writes come before all other calls of a pass, and are also made
-// while the collection is suspended or refused.
+// object that may erase it. These writes are also made while it is suspended or refused.
 import type { PersistentVolume } from "kubernetes-types/core/v1.js";
 
+import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { ANNOTATIONS, LABELS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import type { DataWrite, Stamp, Stored } from "#controllers/objects/index.ts";
@@ -13,6 +13,7 @@ import {
   metadataValues,
   patchWrite,
   releaseWrites,
+  stampsOf,
   withStamps,
 } from "#controllers/objects/index.ts";
 
@@ -22,7 +23,7 @@ import { gridSeen } from "./grid/view.ts";
 import { identityRefusal, presentRecord } from "./lost-identity.ts";
 import { withMove } from "./move.ts";
 import { isEvacuated } from "./nodes.ts";
-import type { ObservedStores } from "./observed.ts";
+import type { MemberSeen, ObservedStores } from "./observed.ts";
 
 /** The writes of the upkeep. The record is last, so that its stamps vouch for those of volumes. */
 export function planUpkeep(observed: ObservedShared): readonly DataWrite[] {
@@ -35,9 +36,10 @@ export function planUpkeep(observed: ObservedShared): readonly DataWrite[] {
   const record = inMemory ? undefined : stores.record;
   const kept = keepWrites(record, collection.metadata.uid);
   return [
-    ...volumeWrites(observed, stores, stamps),
     ...detachWrites(stores),
-    ...(kept.length > 0 ? kept : stampWrites(record, stamps)),
+    ...kept,
+    ...volumeWrites(observed, stores, stamps),
+    ...(kept.length > 0 ? [] : stampWrites(record, stamps)),
   ];
 }
 
@@ -48,10 +50,11 @@ function wantedStamps(
 ): readonly Stamp[] | undefined {
   const { collection, identity, classes } = observed;
   const isAdopted = record?.metadata?.labels?.[LABELS.oaasOwnerUid] === collection.metadata.uid;
-  const isOurs = isAdopted && identity !== undefined && identityRefusal(observed) === undefined;
-  if (stamp === undefined || !isOurs) return undefined;
+  if (stamp === undefined || !isAdopted || identityRefusal(observed) !== undefined)
+    return undefined;
+  if (identity === undefined || "malformed" in identity) return undefined;
   const others = classes === undefined ? [] : classStamps(gridSeen(observed), classes);
-  return others && [stamp, ...others];
+  return others && [{ ...stamp, identity: identity.identity }, ...others];
 }
 
 /** Retains each volume, until its member is evacuated. */
@@ -68,8 +71,22 @@ function volumeWrites(
     // A claim that is being deleted may be one that an erasure has just released.
     if (volume === undefined || claim.deleting) return [];
     const isLeft = record !== undefined && isEvacuated(view, record, claim);
-    return isLeft ? releaseWrites(volume) : retainVolume(volume, unmarked);
+    if (isLeft) return releaseWrites(volume);
+    const isOurs = holdsOurStore(volume, view.members.get(claim.ordinal), stamps?.[0]?.identity);
+    return retainVolume(volume, isOurs ? unmarked : undefined);
   });
+}
+
+/** A restored volume may hold other data, whose stamps must stay. A reused one has been wiped. */
+function holdsOurStore(
+  volume: PersistentVolume,
+  member: MemberSeen | undefined,
+  identity: string | undefined,
+): boolean {
+  const [stamp] = stampsOf(volume);
+  if (stamp === undefined || stamp.identity === identity) return true;
+  if (member?.kind !== "known") return false;
+  return member.status.storeState === StoreState.EMPTY || member.status.identity === identity;
 }
 
 function retainVolume(

@@ -4,6 +4,7 @@
 
 import { ANNOTATIONS, LABELS, REASONS } from "#api/meta/index.ts";
 import { GIVE_UP_ANNOTATION } from "#api/oaas/v1alpha1/index.ts";
+import { keptDataEvents, type Erasure } from "#controllers/objects/index.ts";
 
 import { callsOf, type PackageCall } from "./calls.ts";
 import { mayErase, planDeletion } from "./erasure.ts";
@@ -17,7 +18,7 @@ const ABANDON = `leave the objects behind with ${ANNOTATIONS.abandonOaas}=true`;
 
 /** Whether a deleted package's finalizer can be removed, or what it still waits for. */
 export type Ending =
-  | { readonly kind: "done" }
+  | { readonly kind: "done"; readonly events?: ReturnType<typeof keptDataEvents> }
   | {
       readonly kind: "waiting";
       readonly reason: string;
@@ -25,8 +26,8 @@ export type Ending =
       /** The message of the condition Ready. */
       readonly told: string;
       readonly calls: readonly PackageCall[];
-      /** True while data in this cluster is being erased, which no cache shows. */
-      readonly isErasing?: boolean;
+      /** The erasure in this cluster, while it lasts. */
+      readonly erasure?: Erasure | undefined;
     };
 
 /** True if others depend on the package, or it may have data to erase or objects elsewhere. */
@@ -45,13 +46,18 @@ export function planEnding(observed: ObservedPackage): Ending {
   if (usesRemotes(observed) && observed.isLocalOnly !== true && isOrphaning(observed)) {
     return { kind: "done" };
   }
-  const { writes, progress } = planDeletion(observed);
+  const erasure = planDeletion(observed);
+  const { writes, progress } = erasure;
   const calls = planRemote(observed, []);
   const held = remoteRuntimesOf(observed, []).map(({ environment }) => environment);
   const left = [...new Set([...held, ...calls.map(({ cluster }) => cluster)])];
-  const work = { calls: callsOf(observed, writes, calls), isErasing: progress !== undefined };
+  const work = {
+    calls: callsOf(observed, writes, calls),
+    erasure: progress === undefined ? undefined : erasure,
+  };
   if (left.length === 0) {
-    if (progress === undefined) return { kind: "done" };
+    const events = keptDataEvents(observed.package, observed.stamped ?? []);
+    if (progress === undefined) return { kind: "done", events };
     return {
       kind: "waiting",
       reason: REASONS.Deleting,

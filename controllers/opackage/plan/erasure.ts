@@ -11,6 +11,7 @@ import {
   parseClassRef,
   wireClassId,
 } from "#api/oaas/v1alpha1/index.ts";
+import { gridWireName } from "#api/workload/oaas/programs/grid.ts";
 import type { Erasure, Stamp } from "#controllers/objects/index.ts";
 import { planErasure, stampsOf } from "#controllers/objects/index.ts";
 
@@ -148,7 +149,9 @@ export function planRemoval(
     object: observed.package,
     condemns(stamp: Stamp): boolean {
       const key = erasableOfStamp(stamp);
-      return key ? isDoomed(key) : !grids.some(({ name }) => name === stamp.collection);
+      if (key !== undefined) return isDoomed(key);
+      const isGrid = stamp.class.startsWith(gridWireName(packageName(observed), ""));
+      return isGrid && !grids.some(({ name }) => name === stamp.collection);
     },
   };
   const erasure = planErasure(root, observed.stamped ?? []);
@@ -156,7 +159,8 @@ export function planRemoval(
   const isPending =
     erasure.progress !== undefined ||
     removed.some((key) => isDoomed(key) && mayExist(observed, key));
-  const current = erasableNow(observed, deployments);
+  // A refused deployment has no runtime, so reverting it must not erase what was retained earlier.
+  const current = erasableNow(observed, deployments).filter((key) => mayExist(observed, key));
   const ending = removed.filter((key) => isPending && !current.some((one) => isSame(one, key)));
   const unmarked = (observed.stamped ?? [])
     .flatMap(({ record }) => stampsOf(record))

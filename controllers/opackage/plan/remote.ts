@@ -141,9 +141,11 @@ function writesTo(
     };
   };
   const deleteRuntime = ({ apiVersion, kind, metadata, spec }: ClassRuntime): Write => {
-    const { name = "", uid } = metadata;
+    const { name = "", uid, resourceVersion } = metadata;
     const object = { apiVersion, kind, metadata: { name, namespace: key.namespace } };
-    return { op: "Delete", cluster, uid, object, erases: spec.deletionPolicy === "Delete" };
+    const erases = spec.deletionPolicy === "Delete";
+    // The policy decides at the site, so it must still be the one that the cache shows.
+    return { op: "Delete", cluster, uid, resourceVersion, object, erases };
   };
   return [
     ...sources.flatMap((name) => copyWrite(to, name) ?? []),

@@ -74,7 +74,10 @@ export class Ending {
     let { problem } = undone;
     if (verdict.kind === "done" && problem === undefined) {
       problem = (await this.#cleanUp(pass, signal)) ?? (await this.#unseen(pass, signal));
-      if (problem === undefined) return this.#release(pass, name, signal);
+      if (problem === undefined) {
+        this.#options.teller.draft(pass.live, verdict.events);
+        return this.#release(pass, name, signal);
+      }
     }
     const afterCallsMs = problem === undefined ? await this.#followUp(pass, verdict, now) : [];
     const overdue = this.timeLeftMs(pass.live) === 0;

@@ -311,7 +311,12 @@ export interface Source {
 /** The result of `finalize` for an object that is being deleted. */
 export type Finalization<Call> =
   /** The cleanup is complete. With `children: []`, all prunable children are deleted first. */
-  | { readonly kind: "done"; readonly children?: readonly Child[] }
+  | {
+      readonly kind: "done";
+      readonly children?: readonly Child[];
+      /** The object's last Events, such as about what it leaves behind. */
+      readonly events?: readonly EventDraft[];
+    }
   | {
       readonly kind: "waiting";
       readonly reason: string;

@@ -3,6 +3,7 @@ import { REASONS, type RemoteProblem, type RemoteWrite } from "#api/meta/index.t
 
 import type { Informer } from "../cache/informers.ts";
 import { CacheReader, viewOf } from "../cache/reader.ts";
+import { isStatus } from "../client/errors.ts";
 import { describeObject, isOfKind, keyOf } from "../kinds/kind.ts";
 import type { Cluster, OwnCaches } from "../lifecycle/cluster.ts";
 import type { RemoteUse } from "./port.ts";
@@ -41,13 +42,19 @@ export class NamespaceCache {
   }
 
   /** Performs the write. Errors of the client are passed on. */
-  async write({ op, object, uid }: RemoteWrite, signal: AbortSignal): Promise<void> {
+  async write(write: RemoteWrite, signal: AbortSignal): Promise<void> {
+    const { op, object, uid, resourceVersion } = write;
     const { client } = this.#caches;
     const kind = this.#use.watches.find((one) => isOfKind(object, one.kind))?.kind;
     assert(kind !== undefined, `${describeObject(object)} is written but not watched`);
     if (op === "Delete") {
       assert(uid !== undefined, `${describeObject(object)} is deleted but was not observed`);
-      await client.delete(kind, keyOf(object), { uid, signal });
+      const exact = resourceVersion === undefined ? { uid } : { uid, resourceVersion };
+      try {
+        await client.delete(kind, keyOf(object), { ...exact, signal });
+      } catch (cause: unknown) {
+        if (resourceVersion === undefined || !isStatus(cause, 409)) throw cause;
+      }
       return;
     }
     const expect = uid === undefined ? "Create" : { uid };

@@ -83,7 +83,10 @@ it("writes to the other clusters although one fails, and keeps that failure", as
   expect(failureOfA()).toMatchObject({ writeFailure: { reason: "ApplyFailed" } });
 
   const uid = b.readAll(KINDS.ConfigMap)[0]?.metadata.uid;
-  await port.write(KEY, [{ op: "Delete", cluster: "b", object: map("m"), uid }], NEVER);
+  const deletion = { op: "Delete", cluster: "b", object: map("m"), uid } as const;
+  await port.write(KEY, [{ ...deletion, resourceVersion: "1" }], NEVER);
+  expect(await look()).toEqual({ a: ["taken"], b: ["m"] });
+  await port.write(KEY, [deletion], NEVER);
   expect(await look()).toEqual({ a: ["taken"], b: [] });
   expect(failureOfA()).toMatchObject({ writeFailure: undefined });
 });

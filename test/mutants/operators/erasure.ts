@@ -74,6 +74,14 @@ const OF_ALL_ROOTS: readonly Mutant[] = [
     killers: scenario("an erasure leaves a volume that was bound to another claim"),
   },
   {
+    id: "earlier-volume-erased",
+    breaks: "a marked record erases the retained volume of an earlier record",
+    file: PLAN,
+    find: "record === undefined || stampsOf(volume)",
+    replace: "true || stampsOf(volume)",
+    killers: scenario("a grid leaves the volume of an earlier record, which has a retained class"),
+  },
+  {
     id: "marked-before-pods-go",
     breaks: "data is marked while its StatefulSet exists",
     file: PLAN,
@@ -127,6 +135,24 @@ const OF_PACKAGES: readonly Mutant[] = [
     killers: scenario(
       "a removed deployment is kept, and named in an Event, if Retain came just before",
     ),
+  },
+  {
+    id: "refused-deployment-erasable",
+    breaks: "reverting a refused commit erases retained data",
+    file: PACKAGE,
+    find: ".filter((key) => mayExist(observed, key));",
+    replace: ";",
+    killers: scenario(
+      "a removed deployment stays retained through a refused commit with Delete, and its revert",
+    ),
+  },
+  {
+    id: "any-collection-is-a-grid",
+    breaks: "a removal erases every collection of the package that names no deployment",
+    file: PACKAGE,
+    find: "isGrid && ",
+    replace: "",
+    killers: scenario("a removed deployment takes no other collection of the package with it"),
   },
   {
     id: "rename-not-vetoed",
@@ -184,6 +210,14 @@ const OF_COLLECTIONS: readonly Mutant[] = [
     killers: scenario(
       "a package retains its volumes if Retain comes just before the namespace is deleted",
     ),
+  },
+  {
+    id: "foreign-volume-stamped",
+    breaks: "a restored volume loses the stamp of its retained class",
+    file: UPKEEP,
+    find: "isOurs ? unmarked : undefined",
+    replace: "unmarked",
+    killers: scenario("a grid leaves the stamps of a restored volume that holds other data"),
   },
   {
     id: "formatted-before-retained",

@@ -310,6 +310,44 @@ describe("a removed deployment", () => {
     await s.expectDataBack();
   });
 
+  test("stays retained through a refused commit with Delete, and its revert", async (s) => {
+    s.git.setPolicy("Retain");
+    s.git.remove("A");
+    await s.pass();
+    s.git.entries.set("A", { ...DELETE });
+    s.git.isMistaken = true;
+    s.git.apply();
+    await s.pass();
+    s.git.isMistaken = false;
+    s.git.remove("A");
+    await s.pass();
+    await s.expectDataBack();
+  });
+
+  test("is named in an Event if the package is deleted right after", async (s) => {
+    s.stopOperators();
+    s.git.remove("A");
+    s.git.delete();
+    await s.startOperator();
+    expect(s.keptEvents).toEqual([expect.stringContaining("stay, with the data of shop.A")]);
+  });
+
+  test("takes no other collection of the package with it", async (s) => {
+    const { name, uid } = s.git.live?.metadata ?? {};
+    const type = { apiVersion: "oaas.io/v1alpha1", kind: "OdgmCollection" };
+    const ownerReferences = [{ ...type, kind: "OPackage", name, uid, controller: true }];
+    const metadata = { namespace: NAMESPACE, name: "mine", ownerReferences };
+    s.server.userApply(COLLECTIONS, {
+      ...type,
+      metadata,
+      spec: { collection: "shop.Mine" },
+    } as KubeObject);
+    await s.pass();
+    s.git.remove("A");
+    await s.pass();
+    expect([s.names(COLLECTIONS), s.volumes]).toEqual([["mine"], ["pv-2"]]);
+  });
+
   test("is kept if the same commit retains its class under another name", async (s) => {
     s.git.entries.set("A", { name: "a2", policy: "Retain" });
     s.git.apply();
@@ -404,6 +442,22 @@ describe("an erasure", () => {
     s.expectNoData();
   });
 
+  test("asks less and less often while it waits", async (s) => {
+    s.patchAll(KINDS.StatefulSet, HOLD);
+    s.git.delete("Foreground");
+    let lists = 0;
+    s.world.sim.witnesses.push((_process, { path, query }) => {
+      if (path.endsWith("/persistentvolumes") && query?.["labelSelector"]) lists += 1;
+    });
+    await s.pass(60_000);
+    const first = lists;
+    await s.pass(240_000);
+    lists = 0;
+    await s.pass(60_000);
+    expect(lists).toBeLessThan(first / 5);
+    s.patchAll(KINDS.StatefulSet, LET_GO);
+  });
+
   test("says what it waits for", async (s) => {
     s.patchAll(KINDS.StatefulSet, HOLD);
     s.git.delete();
@@ -481,6 +535,44 @@ describe("a grid", () => {
       expect([s.git.live, s.volumes]).toEqual([undefined, ["pv-1"]]);
     }),
   );
+
+  it("leaves the volume of an earlier record, which has a retained class", () =>
+    run(PACKAGES, { A: { ...A, policy: "Retain" }, B }, async (s) => {
+      s.git.entries.clear();
+      s.git.apply();
+      await s.pass();
+      for (const kind of [KINDS.PersistentVolumeClaim, KINDS.ConfigMap] as readonly Kind[]) {
+        for (const live of all(s.server, kind)) s.server.userDelete(kind, keyOf(live));
+      }
+      s.git.entries.set("A", A);
+      s.git.apply();
+      await s.pass();
+      s.git.delete();
+      await s.pass();
+      expect(s.volumes).toEqual(["pv-1"]);
+    }));
+
+  it("leaves the stamps of a restored volume that holds other data", () =>
+    run(PACKAGES, { A, B }, async (s) => {
+      const [{ metadata, spec } = { metadata: {} }] = all(s.server, KINDS.PersistentVolumeClaim);
+      s.git.deleteNamespace(s.world.sim.dice);
+      await s.pass();
+      s.git.remove("B");
+      await s.pass(0);
+      const { namespace, name, labels } = metadata as KubeObject["metadata"];
+      const claim = {
+        apiVersion: "v1",
+        kind: "PersistentVolumeClaim",
+        metadata: { namespace, name, labels },
+        spec,
+      };
+      s.server.userApply(KINDS.PersistentVolumeClaim, claim as KubeObject);
+      await s.pass();
+      expect(told(s.world, "Stalled")).toContain("WrongDisk");
+      s.git.delete();
+      await s.pass();
+      expect(s.volumes).toEqual(["pv-1"]);
+    }));
 
   it("drops a class that was erased while it stood still, and forgets the mark", () =>
     run(PACKAGES, { A, B }, async (s) => {

@@ -56,7 +56,10 @@ export class Roots {
   /** The deployment of each OdgmCollection that a package has made, by the collection's name. */
   readonly #deployments = new Map<string, string | undefined>();
 
+  readonly #server: World["sim"]["server"];
+
   constructor({ sim }: World) {
+    this.#server = sim.server;
     sim.server.storage.subscribe(({ kind, type, stored }) => {
       const root = stored.object as unknown as Root;
       const { namespace = "", name, uid, labels, deletionTimestamp } = root.metadata;
@@ -94,18 +97,28 @@ export class Roots {
         all.some(({ root }) => entriesOf(root, data.class).length > 0),
       ) ?? [];
     const recent = versions.slice(this.#readFrom.get(uid) ?? -1);
-    return recent.some((version) => asksForErasure(version, versions, data));
+    const isGone = !this.#server.storage.has(uid);
+    return recent.some((version) => asksForErasure(version, versions, data, isGone));
   }
 }
 
 /** The user deleted the root under Delete, or removed a deployment that said Delete just before. */
-function asksForErasure(version: Version, history: readonly Version[], data: Data): boolean {
+function asksForErasure(
+  version: Version,
+  history: readonly Version[],
+  data: Data,
+  isGone: boolean,
+): boolean {
   const isOwn = ({ deployment }: Data): boolean => (data.deployment ?? deployment) === deployment;
   const saysDelete = ({ root }: Version): boolean =>
     entriesOf(root, data.class).some((entry) => isOwn(entry) && entry.isDelete);
   const entries = entriesOf(version.root, data.class);
   if (entries.some(({ isDelete }) => !isDelete)) return false;
-  if (version.isDeleted) return saysDelete(version);
+  const { annotations } = version.root.metadata;
+  if (annotations?.["oaas.io/abandon"] === "true") return false;
+  // While its finalizer holds the root, the orphans may be deleted before an operator sees them.
+  const hasOrphaned = history.some(({ root }) => root.metadata.finalizers?.includes("orphan"));
+  if (version.isDeleted) return saysDelete(version) && !(hasOrphaned && isGone);
   const { generation = 0 } = version.root.metadata;
   const preceding = history
     .slice(0, history.indexOf(version))
