@@ -334,6 +334,9 @@ function observeClaim(claim: Live<PersistentVolumeClaim>, reader: Reader): Obser
     storageClass,
     ...observeProvisioning(claim, reader),
     ...(resizing === undefined ? {} : { resizing }),
+    ...((claim.spec?.dataSourceRef ?? claim.spec?.dataSource ?? claim.spec?.selector)
+      ? { hasSource: true }
+      : {}),
     deleting: claim.metadata.deletionTimestamp !== undefined,
     ...(claim.metadata.annotations?.[ANNOTATIONS.move] === "true" ? { isToMove: true } : {}),
     ...(volume === undefined ? {} : { volume }),

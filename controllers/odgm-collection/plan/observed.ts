@@ -110,6 +110,8 @@ export interface ObservedClaim {
   /** The reason why the claim has not grown, as reported by the storage driver or the kubelet. */
   readonly resizing?: string;
   readonly deleting: boolean;
+  /** A user has made it from a snapshot or another source, or lets it select a volume. */
+  readonly hasSource?: true;
   /** A user has asked to move its pod. */
   readonly isToMove?: true;
   readonly volume?: ObservedVolume;

@@ -103,3 +103,16 @@ describe("another storage.class", () => {
     expect(storageClassRefusal(seen({ ...state, storage }))).toBeUndefined();
   });
 });
+
+describe("a waiting claim that a user has made stays", () => {
+  it("if it has the default StorageClass", () => {
+    const claims = [{ storageClass: "standard" }, { storageClass: "standard", unbound }];
+    const set = { claimClass: undefined, asked: { size: "1Gi", storageClass: undefined } } as never;
+    expect(planUnboundClaims(seen({ storage: {}, set, claims, stores: [0] }))).toEqual([]);
+  });
+
+  it("if it is being filled from a snapshot", () => {
+    const claims = [{ size: "5Gi", unbound, hasSource: true as const }];
+    expect(planUnboundClaims(seen({ claims }))).toEqual([]);
+  });
+});

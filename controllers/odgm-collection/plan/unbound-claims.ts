@@ -1,7 +1,7 @@
 // Corrects the StorageClass and the size of claims that have no volume yet. Kubernetes allows no
 // edit of such a claim or of a StatefulSet's claim template, so both are replaced: first the
-// StatefulSet, and then the claims that its predecessor left behind. A claim that names a volume,
-// or whose member has a recorded store, is never deleted here.
+// StatefulSet, and then the claims that its predecessor left behind. A claim that names a volume
+// or a source of data, or whose member has a recorded store, is never deleted here.
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
@@ -59,10 +59,14 @@ function setWithClaims({ set }: Observed): ObservedSet | undefined {
 /** True if no claim names a volume and no store is recorded. */
 function isBlank(observed: Observed): boolean {
   const stores = storedRecord(observed)?.members.size ?? 0;
-  return stores === 0 && observed.claims.every(({ unbound }) => unbound !== undefined);
+  return (
+    stores === 0 &&
+    observed.claims.every(({ unbound, hasSource }) => unbound !== undefined && hasSource !== true)
+  );
 }
 
-function isEmpty(observed: Observed, { unbound, ordinal }: ObservedClaim): boolean {
+function isEmpty(observed: Observed, { unbound, ordinal, hasSource }: ObservedClaim): boolean {
+  if (hasSource === true) return false;
   return unbound !== undefined && storedRecord(observed)?.members.has(ordinal) === false;
 }
 
@@ -86,7 +90,11 @@ function isOutdated(
 }
 
 /** Admission may change a new claim, so only those from before the StatefulSet are compared. */
-function isLeftBehind({ unbound, size, storageClass }: ObservedClaim, set: ObservedSet): boolean {
-  const differs = storageClass !== set.claimClass || compareSizes(size, set.claimSize ?? "") !== 0;
+function isLeftBehind(claim: ObservedClaim, set: ObservedSet): boolean {
+  const { unbound, size, storageClass, lacksClass } = claim;
+  // A template without a class gives each claim the cluster's default.
+  const isOtherClass =
+    set.claimClass === undefined ? lacksClass === true : storageClass !== set.claimClass;
+  const differs = isOtherClass || compareSizes(size, set.claimSize ?? "") !== 0;
   return differs && unbound !== undefined && unbound.createdAt <= (set.createdAt ?? "");
 }
