@@ -273,7 +273,7 @@ export function odgmCollectionController(
     async act(calls, at, signal) {
       for (const { call, collection } of calls) {
         if (call.kind !== "data-write") await make({ call, collection }, at, memory);
-        else if (!(await erasure.write([call], signal))) return;
+        else if (!(await erasure.write([call], signal)) && !call.isIndependent) return;
       }
     },
     events: ({ classes }, plan) => (classes === undefined ? retainedEvents(plan.view, plan) : []),

@@ -415,6 +415,7 @@ const honoured = [
       ["edition", "only the API server reads it"],
       ["classes[].state", "Enabled is the default of one of them"],
       ["description", "for people"],
+      ["deployments[].deletionPolicy", "only stamps carry it; see the scenarios of erasure"],
       ["deployments[].members[].allPartitions", "true of the only member in any case"],
       ["deployments[].members[].id", "only assignments name it; see the tests of sites"],
       ["deployments[].requirements.locality.regions", "one candidate; see the placement tests"],

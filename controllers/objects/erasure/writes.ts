@@ -24,6 +24,8 @@ export interface DataWrite {
   };
   /** For `patch`: the new values, by JSON pointer. */
   readonly values?: Readonly<Record<string, unknown>>;
+  /** If set, the upkeep of a collection goes on even if this object has changed. */
+  readonly isIndependent?: true;
 }
 
 /** The annotation by which the framework knows a child that it must never delete. */

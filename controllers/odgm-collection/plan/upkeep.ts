@@ -35,9 +35,10 @@ export function planUpkeep(observed: ObservedShared): readonly DataWrite[] {
   const { inMemory } = effectiveOdgmCollection(collection.spec);
   const record = inMemory ? undefined : stores.record;
   const kept = keepWrites(record, collection.metadata.uid);
+  // A pass that applies the StatefulSet or the record makes its patch conflict.
+  const detached = [...detachWrites(stores), ...kept];
   return [
-    ...detachWrites(stores),
-    ...kept,
+    ...detached.map((write): DataWrite => ({ ...write, isIndependent: true })),
     ...volumeWrites(observed, stores, stamps),
     ...(kept.length > 0 ? [] : stampWrites(record, stamps)),
   ];
@@ -117,8 +118,7 @@ function stampWrites(
 
 /**
  * An older operator let the claims go with their StatefulSet. Kubernetes takes its reference only
- * from claims that have a pod, so a changed policy is not enough. The claims come first: a pass
- * that applies the StatefulSet makes its patch conflict, which skips all later writes.
+ * from claims that have a pod, so a changed policy is not enough.
  */
 function detachWrites({ set, claims }: ObservedStores): readonly DataWrite[] {
   if (set === undefined) return [];
@@ -130,5 +130,5 @@ function detachWrites({ set, claims }: ObservedStores): readonly DataWrite[] {
     if (others.length === ownerReferences.length) return [];
     return [patchWrite(claim, { "/metadata/ownerReferences": others })];
   });
-  return [...freed, ...(isDeleting ? [patchWrite(set, policy)] : [])];
+  return [...(isDeleting ? [patchWrite(set, policy)] : []), ...freed];
 }

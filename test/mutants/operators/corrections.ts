@@ -61,8 +61,8 @@ export const CORRECTION_MUTANTS: readonly Mutant[] = [
     id: "bound-claims-are-blank",
     breaks: "a StatefulSet is deleted with its pods although a claim is bound",
     file: UNBOUND,
-    find: " && observed.claims.every(({ unbound }) => unbound !== undefined)",
-    replace: "",
+    find: "=> unbound !== undefined && hasSource",
+    replace: "=> hasSource",
     killers: [inUnbound("the calls if a claim is bound")],
   },
   {
