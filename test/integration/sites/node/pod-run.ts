@@ -63,7 +63,8 @@ export class PodRun {
   /** The status that a kubelet would report. */
   get status(): PodStatus {
     const [{ name, image = "" } = { name: "" }] = this.pod.spec?.containers ?? [];
-    const isRunning = this.#initStatuses.length === (this.pod.spec?.initContainers ?? []).length;
+    const finished = this.#initStatuses.filter((one) => one.ready);
+    const isRunning = finished.length === (this.pod.spec?.initContainers ?? []).length;
     const startedAt = this.#startedAt;
     const { isReady: ready, restarts: restartCount } = this;
     const state = isRunning
@@ -109,13 +110,14 @@ export class PodRun {
   /** Our programs also print their termination message, so their output is used in its place. */
   async #initialize(container: Container): Promise<void> {
     const { name, image = "" } = container;
+    const index = this.#initStatuses.length;
     while (this.#isWanted()) {
       const { code, output } = await this.#execute(container, true);
-      if (code === 0) {
-        const state = { terminated: { exitCode: 0, reason: "Completed", message: output.trim() } };
-        const status = { name, image, imageID: image, ready: true, restartCount: 0, state };
-        return void this.#initStatuses.push(status);
-      }
+      const ready = code === 0;
+      const reason = ready ? "Completed" : "Error";
+      const state = { terminated: { exitCode: code ?? 1, reason, message: output.trim() } };
+      this.#initStatuses[index] = { name, image, imageID: image, ready, restartCount: 0, state };
+      if (ready) return;
       await delay(RESTART_MS);
     }
   }

@@ -1,6 +1,6 @@
 // A node without kubelet, containers or root, for a control plane of hack/cluster. It runs the pods
 // of our images as processes on loopback addresses, and stands in for volumes, DNS and Services.
-// Pods are never bound, so they are deleted at once. Claims stay Pending, and NetworkPolicies,
+// Pods are never bound, so they are deleted at once. Volumes never grow, and NetworkPolicies,
 // scheduling and evictions have no effect.
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
 import type { PodNetwork } from "./pod-network.ts";
 import { PodRun, portOf } from "./pod-run.ts";
 import type { Programs } from "./programs.ts";
-import { syncVolumes } from "./volumes.ts";
+import { missingVolumes, syncVolumes } from "./volumes.ts";
 
 const NODE = "node-1";
 const SYNC_MS = 250;
@@ -51,6 +51,8 @@ export class ProcessNode {
   /** The status that was last written for each run. */
   readonly #reported = new WeakMap<PodRun, string>();
   readonly #addresses = new Map<string, string>();
+  /** The names of the volumes that it has made. */
+  readonly #provisioned = new Set<string | undefined>();
   #network = "";
   #isOn = true;
   /** Pods whose program has ended by itself. */
@@ -61,8 +63,8 @@ export class ProcessNode {
     for (const path of [options.folder, options.logsFolder]) mkdirSync(path, { recursive: true });
     const cluster = { kind: "kubeconfig", path: options.kubeconfigPath } as const;
     this.#manager = new Manager({ name: NODE, identity: NODE, cluster, logger: memoryLogger() });
-    const { Pod, Service, Secret, ConfigMap, PersistentVolumeClaim } = KINDS;
-    const kinds = [Pod, Service, Secret, ConfigMap, PersistentVolumeClaim];
+    const { Pod, Service, Secret, ConfigMap, PersistentVolumeClaim, StorageClass } = KINDS;
+    const kinds = [Pod, Service, Secret, ConfigMap, PersistentVolumeClaim, StorageClass];
     const view = this.#manager.view(kinds.map((kind) => ({ kind })));
     this.#reader = view.reader;
     this.#ended = Promise.all([
@@ -130,6 +132,7 @@ export class ProcessNode {
   }
 
   async #sync(): Promise<void> {
+    await this.#provision();
     if (!this.#isOn) return;
     this.#writeNetwork();
     for (const [id, run] of this.#runs) {
@@ -141,6 +144,14 @@ export class ProcessNode {
     }
     for (const pod of this.#reader.list(KINDS.Pod)) this.#start(pod);
     await Promise.all([...this.#runs.values()].map((run) => this.#report(run)));
+  }
+
+  async #provision(): Promise<void> {
+    for (const volume of missingVolumes(this.#reader)) {
+      if (this.#provisioned.has(volume.metadata.name)) continue;
+      await this.#manager.client.create(KINDS.PersistentVolume, volume, WRITER);
+      this.#provisioned.add(volume.metadata.name);
+    }
   }
 
   /** Updates the pod's volumes, and starts it once they are there and its predecessor has ended. */

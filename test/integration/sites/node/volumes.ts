@@ -3,9 +3,21 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from "no
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import type { Container, EnvVarSource, Pod, Volume } from "kubernetes-types/core/v1.js";
+import type {
+  Container,
+  EnvVarSource,
+  PersistentVolume,
+  Pod,
+  Volume,
+} from "kubernetes-types/core/v1.js";
 
-import { KINDS, type Live, type Reader } from "#controllers/runtime/index.ts";
+import {
+  KINDS,
+  type KubeObject,
+  type Live,
+  type ObjectKey,
+  type Reader,
+} from "#controllers/runtime/index.ts";
 
 type Files = ReadonlyMap<string, Buffer>;
 
@@ -22,10 +34,7 @@ export function syncVolumes(
   const folders = new Map<string, string>();
   for (const volume of pod.spec?.volumes ?? []) {
     const name = volume.persistentVolumeClaim?.claimName;
-    const owner =
-      name === undefined
-        ? uid
-        : reader.get(KINDS.PersistentVolumeClaim, { namespace, name })?.metadata.uid;
+    const owner = name === undefined ? uid : boundClaimUid(reader, { namespace, name });
     const files = filesOf(volume, pod, reader);
     if (owner === undefined || files === undefined) return undefined;
     const folder = join(base, owner, volume.name);
@@ -34,6 +43,34 @@ export function syncVolumes(
     folders.set(volume.name, folder);
   }
   return folders;
+}
+
+function boundClaimUid(reader: Reader, key: ObjectKey): string | undefined {
+  const claim = reader.get(KINDS.PersistentVolumeClaim, key);
+  return claim?.status?.phase === "Bound" ? claim.metadata.uid : undefined;
+}
+
+/** The volumes that a provisioner would make now. A missing StorageClass has no provisioner. */
+export function missingVolumes(reader: Reader): readonly (PersistentVolume & KubeObject)[] {
+  return reader.list(KINDS.PersistentVolumeClaim).flatMap(({ metadata, spec = {} }) => {
+    const { namespace = "", name, uid } = metadata;
+    const { storageClassName = "", accessModes = [], resources } = spec;
+    const storageClass = reader.get(KINDS.StorageClass, { namespace: "", name: storageClassName });
+    if (spec.volumeName !== undefined) return [];
+    if (storageClassName !== "" && storageClass === undefined) return [];
+    return {
+      apiVersion: "v1",
+      kind: "PersistentVolume",
+      metadata: { name: `pvc-${uid}` },
+      spec: {
+        storageClassName,
+        accessModes,
+        capacity: resources?.requests ?? {},
+        claimRef: { namespace, name, uid },
+        hostPath: { path: `/volumes/${uid}` },
+      },
+    } as const;
+  });
 }
 
 function filesOf(volume: Volume, pod: Live<Pod>, reader: Reader): Files | "writable" | undefined {
