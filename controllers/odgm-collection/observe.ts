@@ -353,12 +353,17 @@ const RESIZE_CONDITIONS: ReadonlySet<string> = new Set([
 function observeProvisioning(
   { metadata, spec, status }: Live<PersistentVolumeClaim>,
   reader: Reader,
-): Pick<ObservedClaim, "expandable" | "lacksClass" | "mayLowerRequest" | "unbound"> {
+): Pick<
+  ObservedClaim,
+  "expandable" | "hasDefaultClass" | "lacksClass" | "mayLowerRequest" | "unbound"
+> {
   const { storageClassName: name = "", volumeName = "" } = spec ?? {};
   const found = name === "" ? undefined : reader.get(KINDS.StorageClass, { namespace: "", name });
   const { resourceVersion, creationTimestamp: createdAt = "" } = metadata;
+  const isDefault = found?.metadata.annotations?.["storageclass.kubernetes.io/is-default-class"];
   return {
     expandable: found?.allowVolumeExpansion ?? false,
+    ...(isDefault === "true" ? { hasDefaultClass: true } : {}),
     ...(name !== "" && found === undefined ? { lacksClass: true } : {}),
     // Only a cluster with the feature RecoverVolumeExpansionFailure keeps this field.
     ...(status?.allocatedResources === undefined ? {} : { mayLowerRequest: true }),

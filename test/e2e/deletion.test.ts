@@ -183,7 +183,9 @@ describe("a package that is set to Retain just before it goes keeps its objects"
     suspended: [{ op: "add", path: "/spec/suspend", value: true }],
     mistaken: [{ op: "add", path: "/spec/classes/0/parents", value: ["Nowhere"] }],
   };
-  const NAMES = Object.keys(COMMITS);
+  /** Each namespace has packages of its own, because a short address stays with its first owner. */
+  const namesIn = (kube: World["kube"]): string[] =>
+    Object.keys(COMMITS).map((name) => (kube === world.kube ? name : `${name}2`));
 
   /** Sets Retain on each package, and calls `end` right after that. */
   async function retainAnd(
@@ -191,8 +193,8 @@ describe("a package that is set to Retain just before it goes keeps its objects"
     kube = world.kube,
   ): Promise<void> {
     await Promise.all(
-      Object.entries(COMMITS).map(async ([name, more]) => {
-        await edit(name, [RETAIN, ...more], kube);
+      namesIn(kube).map(async (name, index) => {
+        await edit(name, [RETAIN, ...(Object.values(COMMITS)[index] ?? [])], kube);
         await end(name);
       }),
     );
@@ -212,7 +214,7 @@ describe("a package that is set to Retain just before it goes keeps its objects"
 
   async function expectAllBack(): Promise<void> {
     await Promise.all(
-      NAMES.map(async (name) => {
+      namesIn(world.kube).map(async (name) => {
         await gone(name);
         await applyAgain(name);
         await expectObject(name);
@@ -225,7 +227,7 @@ describe("a package that is set to Retain just before it goes keeps its objects"
     world.kube.run("wait", "--for=delete", "opackages", "--all", "--timeout=120s");
 
   it("with the operator running", async () => {
-    await Promise.all(NAMES.map((name) => fill(name)));
+    await Promise.all(namesIn(world.kube).map((name) => fill(name)));
     await retainAnd(remove);
     await untilGone();
     await expectAllBack();
@@ -251,7 +253,7 @@ describe("a package that is set to Retain just before it goes keeps its objects"
     const NS = "e2e-deletion-burst";
     const kube = world.kube.in(NS);
     await world.kube.run("create", "namespace", NS);
-    await Promise.all(NAMES.map((name) => fill(name, kube)));
+    await Promise.all(namesIn(kube).map((name) => fill(name, kube)));
     const kept = await claims(kube);
     await retainAnd(() => Promise.resolve(), kube);
     await world.kube.run("delete", "namespace", NS, "--timeout=180s");
@@ -276,7 +278,7 @@ describe("a package that is set to Retain just before it goes keeps its objects"
       await waitCondition(kube, { kind: "odgmcollection", name: COLLECTION }, stalled, 60_000);
       await page.run("kubectl annotate odgmcollection", { NS, COLLECTION, PACKAGE });
     }
-    await Promise.all(NAMES.map((name) => expectObject(name, kube)));
+    await Promise.all(namesIn(kube).map((name) => expectObject(name, kube)));
     const bound = await claims(kube);
     await world.kube.run("delete", "namespace", NS, "--timeout=180s");
     await erased(bound, kube);

@@ -103,6 +103,8 @@ export interface ObservedClaim {
   readonly expandable?: boolean;
   /** Its StorageClass does not exist. Volumes that were made by hand need none. */
   readonly lacksClass?: true;
+  /** Its StorageClass is a default one of the cluster. */
+  readonly hasDefaultClass?: true;
   /** Set while the claim names no volume. */
   readonly unbound?: { readonly resourceVersion: string; readonly createdAt: string };
   /** The cluster accepts a lower request while an expansion is pending. */

@@ -106,7 +106,10 @@ describe("another storage.class", () => {
 
 describe("a waiting claim that a user has made stays", () => {
   it("if it has the default StorageClass", () => {
-    const claims = [{ storageClass: "standard" }, { storageClass: "standard", unbound }];
+    const claims = [
+      { storageClass: "standard" },
+      { storageClass: "standard", unbound, hasDefaultClass: true as const },
+    ];
     const set = { claimClass: undefined, asked: { size: "1Gi", storageClass: undefined } } as never;
     expect(planUnboundClaims(seen({ storage: {}, set, claims, stores: [0] }))).toEqual([]);
   });
@@ -115,4 +118,10 @@ describe("a waiting claim that a user has made stays", () => {
     const claims = [{ size: "5Gi", unbound, hasSource: true as const }];
     expect(planUnboundClaims(seen({ claims }))).toEqual([]);
   });
+});
+
+it("a waiting claim of an existing StorageClass is replaced once storage.class is removed", () => {
+  const set = { claimClass: undefined } as never;
+  const calls = planUnboundClaims(seen({ storage: { size: "1Gi" }, set }));
+  expect(calls[0]).toMatchObject({ kind: "delete-claim", name: "c0" });
 });

@@ -91,10 +91,10 @@ function isOutdated(
 
 /** Admission may change a new claim, so only those from before the StatefulSet are compared. */
 function isLeftBehind(claim: ObservedClaim, set: ObservedSet): boolean {
-  const { unbound, size, storageClass, lacksClass } = claim;
+  const { unbound, size, storageClass, hasDefaultClass } = claim;
   // A template without a class gives each claim the cluster's default.
   const isOtherClass =
-    set.claimClass === undefined ? lacksClass === true : storageClass !== set.claimClass;
+    storageClass !== set.claimClass && !(set.claimClass === undefined && hasDefaultClass);
   const differs = isOtherClass || compareSizes(size, set.claimSize ?? "") !== 0;
   return differs && unbound !== undefined && unbound.createdAt <= (set.createdAt ?? "");
 }

@@ -85,7 +85,9 @@ function holdsOurStore(
   identity: string | undefined,
 ): boolean {
   const [stamp] = stampsOf(volume);
-  if (stamp === undefined || stamp.identity === identity) return true;
+  // An older operator retained volumes without a stamp.
+  const isNew = volume.metadata?.annotations?.[ANNOTATIONS.originalReclaimPolicy] === undefined;
+  if (stamp === undefined ? isNew : stamp.identity === identity) return true;
   if (member?.kind !== "known") return false;
   return member.status.storeState === StoreState.EMPTY || member.status.identity === identity;
 }
@@ -130,5 +132,5 @@ function detachWrites({ set, claims }: ObservedStores): readonly DataWrite[] {
     if (others.length === ownerReferences.length) return [];
     return [patchWrite(claim, { "/metadata/ownerReferences": others })];
   });
-  return [...(isDeleting ? [patchWrite(set, policy)] : []), ...freed];
+  return [...freed, ...(isDeleting ? [patchWrite(set, policy)] : [])];
 }

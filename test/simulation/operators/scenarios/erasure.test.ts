@@ -264,6 +264,9 @@ it("one pass after an upgrade protects a claim without a pod", () =>
     });
     await s.startOperator();
     expect(before).toBeUndefined();
+    expect(all(s.server, KINDS.PersistentVolume)).toMatchObject([
+      { spec: { persistentVolumeReclaimPolicy: "Retain" } },
+    ]);
     s.git.delete();
     await s.pass();
     expect(s.names(KINDS.PersistentVolumeClaim)).toHaveLength(1);
@@ -552,11 +555,15 @@ describe("a grid", () => {
       expect(s.volumes).toEqual(["pv-1"]);
     }));
 
-  it("leaves the stamps of a restored volume that holds other data", () =>
+  it.each([true, false])("keeps a restored volume with other data, with stamps: %s", (hasStamps) =>
     run(PACKAGES, { A, B }, async (s) => {
       const [{ metadata, spec } = { metadata: {} }] = all(s.server, KINDS.PersistentVolumeClaim);
       s.git.deleteNamespace(s.world.sim.dice);
       await s.pass();
+      if (!hasStamps)
+        s.patchAll(KINDS.PersistentVolume, {
+          metadata: { labels: null, annotations: { "oaas.io/stamps": null } },
+        });
       s.git.remove("B");
       await s.pass(0);
       const { namespace, name, labels } = metadata as KubeObject["metadata"];
@@ -572,7 +579,8 @@ describe("a grid", () => {
       s.git.delete();
       await s.pass();
       expect(s.volumes).toEqual(["pv-1"]);
-    }));
+    }),
+  );
 
   it("drops a class that was erased while it stood still, and forgets the mark", () =>
     run(PACKAGES, { A, B }, async (s) => {
