@@ -29,6 +29,8 @@ const NO_CLAIMS: Readonly<Record<string, readonly string[]>> = {
     "observedGeneration",
     "acceptedGeneration",
     "problems",
+    "OdgmCollection:retainedGeneration",
+    "OPackage:erasable",
   ],
   "checked by the tests of each kind": ["conditions"],
   "names and addresses": [
