@@ -351,12 +351,9 @@ const RESIZE_CONDITIONS: ReadonlySet<string> = new Set([
 ]);
 
 function observeProvisioning(
-  { metadata, spec, status }: Live<PersistentVolumeClaim>,
+  { metadata, spec }: Live<PersistentVolumeClaim>,
   reader: Reader,
-): Pick<
-  ObservedClaim,
-  "expandable" | "hasDefaultClass" | "lacksClass" | "mayLowerRequest" | "unbound"
-> {
+): Pick<ObservedClaim, "expandable" | "hasDefaultClass" | "lacksClass" | "unbound"> {
   const { storageClassName: name = "", volumeName = "" } = spec ?? {};
   const found = name === "" ? undefined : reader.get(KINDS.StorageClass, { namespace: "", name });
   const { resourceVersion, creationTimestamp: createdAt = "" } = metadata;
@@ -365,8 +362,6 @@ function observeProvisioning(
     expandable: found?.allowVolumeExpansion ?? false,
     ...(isDefault === "true" ? { hasDefaultClass: true } : {}),
     ...(name !== "" && found === undefined ? { lacksClass: true } : {}),
-    // Only a cluster with the feature RecoverVolumeExpansionFailure keeps this field.
-    ...(status?.allocatedResources === undefined ? {} : { mayLowerRequest: true }),
     ...(volumeName === "" ? { unbound: { resourceVersion, createdAt } } : {}),
   };
 }

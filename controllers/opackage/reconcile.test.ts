@@ -590,6 +590,16 @@ describe("trouble below", () => {
     });
   });
 
+  it("a spec without deployments that is not in effect does not say that", async () => {
+    await ready();
+    world.server.userApply(OPACKAGE, packageWith({ deployments: [], suspend: true }));
+    await world.settled();
+    expect(conditionOf(world.server.read(PACKAGES, key("quickstart")), "Deployed")).toMatchObject({
+      status: "False",
+      message: "this spec is not in effect, so 1 earlier deployment stayed",
+    });
+  });
+
   it("a stalled collection shows in the package, with paths of the package", async () => {
     await ready();
     const [collection] = world.server.readAll(COLLECTIONS);

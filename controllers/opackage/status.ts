@@ -87,11 +87,11 @@ export function computeStatus(
   const lacksCopies = replication.some(
     ({ type, status }) => type === types.FULLY_REPLICATED && status === "False",
   );
-  const deployed = deployedCondition(judged, leaving, lacksCopies);
   const wanted = judged.map((one) => one.status);
   const deployments = isHalted
     ? asRunning(wanted, observed.runtimes, runningCondition)
     : [...wanted, ...leaving];
+  const deployed = deployedCondition(judged, leaving, lacksCopies, deployments.length);
   const { conditions: protection, awaited: rules } = protectionOf(observed, plan, isHalted);
   const calls = mirrorFailingCalls(observed.package, observed.runtimes);
   const retained = mirrorRetainedData(observed.package, observed.runtimes);
@@ -307,6 +307,7 @@ function deployedCondition(
   judged: readonly JudgedDeployment[],
   leaving: readonly DeploymentStatus[],
   lacksCopies: boolean,
+  existing: number,
 ): ConditionDraft {
   const draft = { type: types.DEPLOYED };
   const troubled = judged.filter((deployment) => deployment.trouble !== undefined);
@@ -324,6 +325,10 @@ function deployedCondition(
   if (gone !== undefined) {
     const message = `${gone.name}: ${gone.message ?? ""}`;
     return { ...draft, status: "False", reason: REASONS.Deleting, message };
+  }
+  if (judged.length === 0 && existing > 0) {
+    const message = `this spec is not in effect, so ${counted(existing, "earlier deployment")} stayed`;
+    return { ...draft, status: "False", reason: REASONS.Pending, message };
   }
   if (judged.length === 0) {
     const message = "spec.deployments is empty: nothing runs, other packages may use the classes";

@@ -12,7 +12,13 @@ import type {
   PodRefusal,
   Trust,
 } from "#controllers/odgm-collection/port.ts";
-import { deleteExactly, KINDS, type Client, type ExactObject } from "#controllers/runtime/index.ts";
+import {
+  deleteExactly,
+  isStatus,
+  KINDS,
+  type Client,
+  type ExactObject,
+} from "#controllers/runtime/index.ts";
 
 import type { CertificateKeeper } from "./certificates/keeper.ts";
 import type { MemberClient } from "./grpc/member-client.ts";
@@ -189,9 +195,12 @@ export class OperatorCollectionPort implements CollectionPort {
       metadata: { namespace, name, uid },
       spec: { resources: { requests: { storage: size } } },
     };
-    await this.#client.apply(KINDS.PersistentVolumeClaim, claim, {
-      fieldManager: VOLUMES,
-      force: true,
-    });
+    try {
+      const options = { fieldManager: VOLUMES, force: true };
+      await this.#client.apply(KINDS.PersistentVolumeClaim, claim, options);
+    } catch (cause: unknown) {
+      // Kubernetes 1.31 lowers no request. The condition StorageOversized reports that.
+      if (!isStatus(cause, 422) || !String(cause).includes("less than previous value")) throw cause;
+    }
   }
 }

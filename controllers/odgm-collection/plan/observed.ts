@@ -107,8 +107,6 @@ export interface ObservedClaim {
   readonly hasDefaultClass?: true;
   /** Set while the claim names no volume. */
   readonly unbound?: { readonly resourceVersion: string; readonly createdAt: string };
-  /** The cluster accepts a lower request while an expansion is pending. */
-  readonly mayLowerRequest?: true;
   /** The reason why the claim has not grown, as reported by the storage driver or the kubelet. */
   readonly resizing?: string;
   readonly deleting: boolean;

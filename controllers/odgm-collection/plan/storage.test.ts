@@ -87,7 +87,7 @@ describe("a larger storage.size", () => {
 
 describe("a smaller storage.size", () => {
   it("keeps a larger claim, with a warning", () => {
-    const seen = wants("1Gi", { size: "5Gi", capacity: "5Gi", mayLowerRequest: true });
+    const seen = wants("1Gi", { size: "5Gi", capacity: "5Gi" });
     expect(sizeRefusal(seen)).toBeUndefined();
     expect(planGrowth(seen, record)).toEqual([]);
     expect(oversizeWarning(seen, record)).toBe(
@@ -100,14 +100,13 @@ describe("a smaller storage.size", () => {
     ["2Gi", "2Gi"],
     ["1Gi", "1025Mi"],
   ])("of %s lowers a pending request once, to %s", (wanted, size) => {
-    const pending = (request: string) => wants(wanted, { size: request, mayLowerRequest: true });
+    const pending = (request: string) => wants(wanted, { size: request });
     expect(planGrowth(pending("128Gi"), record)).toMatchObject([{ kind: "grow-claim", size }]);
     expect(planGrowth(pending(size), record)).toEqual([]);
   });
 
-  it("only warns of a pending request that the cluster cannot lower", () => {
+  it("warns of a pending request until it is lowered", () => {
     const seen = wants("1Gi", { size: "128Gi" });
-    expect(planGrowth(seen, record)).toEqual([]);
     expect(growthProgress(seen, record)).toBeUndefined();
     expect(oversizeWarning(seen, record)).toContain("has 1Gi and still requests 128Gi");
   });

@@ -33,7 +33,7 @@ export function sizeRefusal(
 
 /**
  * Expands each bound claim that is smaller than the wanted size, and lowers a larger request that
- * the volume has not reached, where Kubernetes permits that.
+ * the volume has not reached.
  */
 export function planGrowth(
   observed: Observed,
@@ -53,8 +53,8 @@ function mustGrow({ size, capacity = size, unbound }: ObservedClaim, wanted: str
 }
 
 function loweredRequest(claim: ObservedClaim, wanted: string): string | undefined {
-  const { size, capacity, mayLowerRequest } = claim;
-  if (mayLowerRequest !== true || capacity === undefined) return undefined;
+  const { size, capacity } = claim;
+  if (capacity === undefined) return undefined;
   const least =
     compareSizes(wanted, capacity) > 0 ? wanted : sumQuantities([capacity, LEAST_GROWTH]);
   return compareSizes(least, size) < 0 ? least : undefined;

@@ -114,6 +114,12 @@ describe("a waiting claim that a user has made stays", () => {
     expect(planUnboundClaims(seen({ storage: {}, set, claims, stores: [0] }))).toEqual([]);
   });
 
+  it("if neither it nor the template has a StorageClass", () => {
+    const set = { claimClass: undefined } as never;
+    const claims = [{ storageClass: "", unbound }];
+    expect(planUnboundClaims(seen({ storage: { size: "1Gi" }, set, claims }))).toEqual([]);
+  });
+
   it("if it is being filled from a snapshot", () => {
     const claims = [{ size: "5Gi", unbound, hasSource: true as const }];
     expect(planUnboundClaims(seen({ claims }))).toEqual([]);

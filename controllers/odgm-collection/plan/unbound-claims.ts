@@ -94,7 +94,9 @@ function isLeftBehind(claim: ObservedClaim, set: ObservedSet): boolean {
   const { unbound, size, storageClass, hasDefaultClass } = claim;
   // A template without a class gives each claim the cluster's default.
   const isOtherClass =
-    storageClass !== set.claimClass && !(set.claimClass === undefined && hasDefaultClass);
+    set.claimClass === undefined
+      ? storageClass !== "" && hasDefaultClass !== true
+      : storageClass !== set.claimClass;
   const differs = isOtherClass || compareSizes(size, set.claimSize ?? "") !== 0;
   return differs && unbound !== undefined && unbound.createdAt <= (set.createdAt ?? "");
 }

@@ -171,7 +171,7 @@ export async function keptVolume(world: World, namespace: string): Promise<void>
     kind: "PersistentVolume",
     metadata: { name: "kept" },
     spec: {
-      capacity: { storage: "8Gi" },
+      capacity: { storage: "2Gi" },
       accessModes,
       persistentVolumeReclaimPolicy: "Delete",
       storageClassName: storage.class,

@@ -87,7 +87,7 @@ describe.each([{}, { grid: "main" }])("a deployment with %j", (place) => {
   it("shows pending growth, and lowers the request after the revert", () =>
     run(true, async (world, put) => {
       await put();
-      const status = { capacity: { storage: "256Mi" }, allocatedResources: { storage: "128Gi" } };
+      const status = { capacity: { storage: "256Mi" } };
       for (const claim of claims(world)) {
         world.sim.server.userPatch(CLAIMS, keyOf(claim), { status }, "status");
       }
