@@ -51,6 +51,7 @@ export function keptClaimsRefusal(
   const { identity } = collectionNames(namespace, name);
   const message =
     `claim ${first.name} has data that was kept under this name: use another name, or erase ` +
-    `that data: delete its claims and ConfigMap ${identity}`;
+    `that data: delete its claims and ConfigMap ${identity}. To use that data, delete the ` +
+    "object that you applied, and apply it again with storage.provider Volume";
   return { reason: REASONS.NameConflict, path: "spec.storage.provider", message };
 }

@@ -136,11 +136,13 @@ export interface ObservedStores {
   readonly stamp: Stamp | undefined;
 }
 
-/** A volume with the data of an earlier collection of the same name. */
+/** A volume with the data of an earlier collection of the same name or class. */
 export interface RetainedVolume {
   readonly name: string;
   /** Name of the claim to which the volume was bound. */
   readonly claim: string;
+  /** The deployment that wrote it, if that had another name. */
+  readonly deployment?: string;
 }
 
 /** The retained volumes of a collection. */

@@ -23,9 +23,14 @@ export function retainedVolumesReport(
   const named = volumes.slice(0, NAMED_MAX).map((one) => `${one.name} (claim ${one.claim})`);
   const more = volumes.length > NAMED_MAX ? ` and ${volumes.length - NAMED_MAX} more` : "";
   const state = isHeld(observed) ? "does not start without" : "does not use";
+  const earlier = volumes.at(0)?.deployment;
+  const remedy =
+    earlier === undefined
+      ? `follow ${RUNBOOK}`
+      : `remove this deployment, and then add the class again as deployment ${earlier}`;
   const message =
     `OdgmCollection ${name} ${state} the retained data of an earlier deployment, which is on ` +
-    `PersistentVolume ${named.join(", ")}${more}. To bring that data back, follow ${RUNBOOK}. ` +
+    `PersistentVolume ${named.join(", ")}${more}. To bring that data back, ${remedy}. ` +
     `To go on without it, run: kubectl annotate odgmcollection -n ${namespace} ${name} ` +
     `${IGNORE_RETAINED}=true`;
   return { reason: REASONS.RetainedData, message };

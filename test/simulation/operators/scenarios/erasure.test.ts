@@ -293,6 +293,20 @@ describe("a removed deployment", () => {
     await s.expectDataBack();
   });
 
+  test("is reported if its class comes back under another deployment", async (s) => {
+    s.git.setPolicy("Retain");
+    s.git.remove("A");
+    await s.pass();
+    s.git.entries.set("A", { name: "other", policy: "Delete" });
+    s.git.apply();
+    await s.pass();
+    expect(told(s.world, "RetainedData")).toMatch(/^True .* pv-1 .* again as deployment a\./);
+    s.git.remove("A");
+    await s.pass();
+    await s.expectDataBack();
+    expect(told(s.world, "RetainedData")).toMatch(/^absent/);
+  });
+
   test("is kept, and named in an Event, if another edit comes before the mark", async (s) => {
     s.patchAll(KINDS.StatefulSet, HOLD);
     s.git.remove("A");
