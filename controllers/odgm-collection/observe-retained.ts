@@ -21,7 +21,7 @@ import type { ObservedRetained, RetainedVolume } from "./plan/observed.ts";
 
 const COLLECTIONS = defineKind(ODGM_COLLECTION);
 
-/** Index over PersistentVolumes: the namespace and name of their claim, without its ordinal, and their class. */
+/** Index over PersistentVolumes: by their claim's name without its ordinal, and by their class. */
 export const CLAIM_SET_INDEX = "claim-set";
 
 /** Index over collections, with the same keys. It finds those that a volume concerns. */

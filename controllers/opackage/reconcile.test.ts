@@ -596,7 +596,7 @@ describe("trouble below", () => {
     await world.settled();
     expect(conditionOf(world.server.read(PACKAGES, key("quickstart")), "Deployed")).toMatchObject({
       status: "False",
-      message: "this spec is not in effect, so 1 earlier deployment stayed",
+      message: "the spec is not in effect: 1 earlier deployment stayed",
     });
   });
 

@@ -327,7 +327,7 @@ function deployedCondition(
     return { ...draft, status: "False", reason: REASONS.Deleting, message };
   }
   if (judged.length === 0 && existing > 0) {
-    const message = `this spec is not in effect, so ${counted(existing, "earlier deployment")} stayed`;
+    const message = `the spec is not in effect: ${counted(existing, "earlier deployment")} stayed`;
     return { ...draft, status: "False", reason: REASONS.Pending, message };
   }
   if (judged.length === 0) {

@@ -200,7 +200,9 @@ export class OperatorCollectionPort implements CollectionPort {
       await this.#client.apply(KINDS.PersistentVolumeClaim, claim, options);
     } catch (cause: unknown) {
       // Kubernetes 1.31 lowers no request. The condition StorageOversized reports that.
-      if (!isStatus(cause, 422) || !String(cause).includes("less than previous value")) throw cause;
+      const [first] = isStatus(cause, 422) ? cause.causes : [];
+      const isForbidden = first?.reason === "FieldValueForbidden";
+      if (!isForbidden || first.field !== "spec.resources.requests.storage") throw cause;
     }
   }
 }
