@@ -10,6 +10,8 @@ import { classOf, packageYaml } from "./support/package.ts";
 import { openWorld, scaleOperator, type World } from "./support/world.ts";
 
 const ready = { type: "Ready", status: "True" };
+const KEPT = "unblocked";
+const CHILDREN = "classruntimes,odgmcollections,statefulsets,deployments,pods";
 let world: World;
 
 beforeAll(async () => {
@@ -24,6 +26,10 @@ afterAll(async () => {
 async function leader(): Promise<string> {
   const lease = await world.system.get("lease", "oaas-operator");
   return String(lease?.spec?.["holderIdentity"] ?? "");
+}
+
+async function claimNames(): Promise<readonly string[]> {
+  return (await world.kube.list("persistentvolumeclaims")).map(({ metadata }) => metadata.name);
 }
 
 describe("a leader that is killed in the middle of a rollout", () => {
@@ -42,6 +48,10 @@ describe("a leader that is killed in the middle of a rollout", () => {
 
 describe("while the operator is away", () => {
   it("a gateway that starts serves, and what was deleted goes when it is back", async () => {
+    const erasable = await claimNames();
+    await world.kube.apply(packageYaml({ name: KEPT, deletionPolicy: "Retain", functions: [] }));
+    await waitCondition(world.kube, { kind: "opackage", name: KEPT }, ready, 180_000);
+    const retained = (await claimNames()).filter((name) => !erasable.includes(name));
     await scaleOperator(world, 0);
     await world.system.run("delete", "pods", "-l", "app.kubernetes.io/name=gateway", "--wait=true");
     await world.system.run("rollout", "status", "deployment/gateway", "--timeout=120s");
@@ -50,16 +60,22 @@ describe("while the operator is away", () => {
       return got.status === 200 ? got : undefined;
     });
     expect(JSON.parse(answer.text)).toEqual({ count: 1 });
-    // The operator is removed before the package, and the deletion must not be blocked.
-    await world.kube.run("delete", "opackage", "rollout", "--wait=true", "--timeout=120s");
-    await eventually("no child", 120_000, async () => {
-      const kinds =
-        "classruntimes,odgmcollections,statefulsets,deployments,pods,persistentvolumeclaims";
-      const found = await world.kube.list(kinds);
+    // The operator is removed before the packages. That must not block a deletion under Retain.
+    await world.kube.run("delete", "opackage", KEPT, "--wait=true", "--timeout=120s");
+    await eventually(`no child of ${KEPT}`, 120_000, async () => {
+      const found = await world.kube.list(CHILDREN, `oaas.io/package=${KEPT}`);
       return found.length === 0 ? true : undefined;
     });
+    // Only the operator erases data, so a deletion under Delete waits for it.
+    await world.kube.run("delete", "opackage", "rollout", "--wait=false");
+    expect((await world.kube.get("opackage", "rollout"))?.metadata.deletionTimestamp).toBeDefined();
     await scaleOperator(world, 2);
-  }, 480_000);
+    await eventually("no package, no child, and only the retained claims", 120_000, async () => {
+      expect(await world.kube.list(`opackages,${CHILDREN}`)).toEqual([]);
+      expect(await claimNames()).toEqual(retained);
+      return true;
+    });
+  }, 720_000);
 });
 
 describe("the tutorial's operator", () => {
