@@ -41,8 +41,11 @@ afterAll(() => cluster.down());
 
 /** Applies the wide rules with kubectl, patches in more, and reports every generation as ready. */
 async function writeWithKubectl(name: string, settings?: Settings): Promise<void> {
-  const input = packageText(packageOf(name, "default", CART, WIDE, settings));
-  await cluster.kubectl(["apply", "--server-side", "-f", "-"], { input });
+  const apply = (given?: Settings) => {
+    const input = packageText(packageOf(name, "default", CART, WIDE, given));
+    return cluster.kubectl(["apply", "--server-side", "-f", "-"], { input });
+  };
+  await apply();
   const patch = (body: object, ...flags: readonly string[]) =>
     cluster.kubectl(["patch", "opackage", name, ...flags, "-p", JSON.stringify(body)]);
   const other = { name: "Other", allow: { read: "true" } };
@@ -54,6 +57,8 @@ async function writeWithKubectl(name: string, settings?: Settings): Promise<void
     ],
     "--type=json",
   );
+  // The API server refuses a deployment of Other until that class exists.
+  if (settings !== undefined) await apply(settings);
   const ready = { type: "Ready", status: "True", reason: "Ready", message: "" };
   const conditions = [{ ...ready, lastTransitionTime: "2000-01-01T00:00:00Z" }];
   const status = { observedGeneration: 100, conditions };
