@@ -106,6 +106,8 @@ export const DRAINED = "Drained";
 export const LAST_COPY = "LastCopy";
 /** OstTarget, only while true: it is down and no volume needs it, so it holds up no drain. */
 export const VACATED = "Vacated";
+/** OstTarget, only while true: Karpenter manages its node, and may delete it when it expires. */
+export const NODE_MAY_EXPIRE = "NodeMayExpire";
 /** OstTarget and RawstorVolume, only while true: a disk has no room for writes. */
 export const DISK_FULL = "DiskFull";
 

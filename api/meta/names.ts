@@ -108,6 +108,8 @@ export const ANNOTATIONS = {
   moveCopy: "rawstor.io/move-copy",
   /** Names the stale copy that may become the current one of a lost volume. */
   promoteCopy: "rawstor.io/promote-copy",
+  /** Names that copy too, if it may hold a mix of the states before and after a revert. */
+  acceptMixedCopy: "rawstor.io/accept-mixed-copy",
   /**
    * On a RawstorVolume: acknowledges the loss of writes with this number, so that the export admits
    * clients again.
@@ -131,6 +133,10 @@ export const ANNOTATIONS = {
   paused: "rawstor.io/paused",
   /** On a retained RawstorMap: the namespace whose RawstorVolumes may adopt it. */
   adoptableBy: "rawstor.io/adoptable-by",
+  /** On a retained RawstorMap: the name of the RawstorVolume that it belonged to. */
+  formerName: "rawstor.io/former-name",
+  /** On the claim, volume and record of an OstTarget: the disk that they were made for. */
+  disk: "rawstor.io/disk",
   /** On a retained RawstorMap: the name of the S3 segment that it holds. */
   s3Segment: "rawstor.io/s3-segment",
   /** On a reconstructed RawstorMap: other maps of its S3 store are still missing. */
@@ -182,7 +188,7 @@ export const FINALIZERS = {
   odgmCollection: "oaas.io/odgm-collection",
   ostTarget: "rawstor.io/ost-target",
   rawstorVolume: "rawstor.io/rawstor-volume",
-  /** Set on a bucket only with deletionPolicy Delete. */
+  /** Set on a bucket only with deletionPolicy Delete, or until it has cancelled a deletion. */
   s3Bucket: "rawstor.io/s3-bucket",
   s3Key: "rawstor.io/s3-key",
 } as const;

@@ -96,6 +96,8 @@ export const REASONS = {
   ConnectionFailed: "ConnectionFailed",
   ClockSkew: "ClockSkew",
   NodeNotReady: "NodeNotReady",
+  /** An autoscaler manages the node. */
+  Autoscaled: "Autoscaled",
   Forbidden: "Forbidden",
   ApplyFailed: "ApplyFailed",
   ReconcileFailed: "ReconcileFailed",

@@ -28,7 +28,7 @@ spec:
         operations: [DELETE]
         scope: "*"
   matchConditions:
-    # DeleteVolume, and the deletionPolicy of a RawstorVolume that was not provisioned.
+    # DeleteVolume deletes the map of stripe 0, and the operator then deletes the other stripes.
     - name: not-rawstor
       expression: >-
         !(request.userInfo.username in [

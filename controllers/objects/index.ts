@@ -133,3 +133,4 @@ export {
   retainWrites,
 } from "./erasure/writes.ts";
 export type { DataWrite } from "./erasure/writes.ts";
+export { sizeText } from "./size-text.ts";

@@ -1,6 +1,6 @@
 // The kinds that the controller reads, and the indexes that keep a pass or an event from listing
 // all maps or all volumes.
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { ANNOTATIONS, conditions, REASONS } from "#api/meta/index.ts";
 import type { OstTarget, RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_MAP, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
 import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
@@ -32,6 +32,21 @@ export const MAPS_BY_NODE: Index<RawstorMap> = {
   values: ({ spec }) => {
     const node = attachmentOf(spec)?.node;
     return node === undefined ? [] : [node];
+  },
+};
+
+/**
+ * Maps by NAMESPACE/NAME of their RawstorVolume. A retained map has its former name, in the
+ * namespace that may adopt it. Of a striped volume, only stripe 0 is listed.
+ */
+export const MAPS_BY_OWNER: Index<RawstorMap> = {
+  kind: MAP,
+  name: "owner",
+  values: ({ metadata: { annotations = {} }, spec }) => {
+    const namespace = spec.volume?.namespace ?? annotations[ANNOTATIONS.adoptableBy];
+    const name = spec.volume?.name ?? annotations[ANNOTATIONS.formerName];
+    const isListed = namespace !== undefined && name !== undefined && !isLaterStripe(spec);
+    return isListed ? [`${namespace}/${name}`] : [];
   },
 };
 
@@ -85,6 +100,7 @@ export const VOLUMES_BY_SOURCE: Index<RawstorVolume> = {
 export const INDEXES: readonly Index<never>[] = [
   index(MAPS_BY_TARGET),
   index(MAPS_BY_NODE),
+  index(MAPS_BY_OWNER),
   index(MAPS_BY_SNAPSHOT),
   index(VOLUMES_BY_ID),
   index(VOLUMES_BY_SOURCE),

@@ -7,13 +7,26 @@ import { stripeIdsOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { keyOf, KINDS } from "#controllers/runtime/index.ts";
 
-import { lookUp, MAP, MAPS_BY_NODE, TARGET, VOLUME, VOLUMES_BY_ID } from "./indexes.ts";
+import {
+  lookUp,
+  MAP,
+  MAPS_BY_NODE,
+  MAPS_BY_OWNER,
+  TARGET,
+  VOLUME,
+  VOLUMES_BY_ID,
+} from "./indexes.ts";
 import { isMdsAway } from "./mds.ts";
 import { observedMapOf } from "./observed-map.ts";
-import { mapIdOf, provisionedVolumeOf, stageSecretsOf } from "./persistent-volumes.ts";
+import {
+  mapIdOf,
+  persistentVolumeOf,
+  provisionedVolumeOf,
+  stageSecretsOf,
+} from "./persistent-volumes.ts";
 import { placesOf } from "./places.ts";
 import { nodeStateOf } from "./plan/handover.ts";
-import { volumeIdOf, type Observed } from "./plan/plan.ts";
+import { volumeIdOf, type Observed, type ObservedVolume } from "./plan/plan.ts";
 import { observeSource } from "./sources.ts";
 
 export { MAP, placesOf, TARGET, VOLUME };
@@ -33,10 +46,13 @@ export function observe(key: ObjectKey, reader: Reader): Observed | undefined {
   const provisioned = map && provisionedVolumeOf(map.metadata.name, reader);
   const stageSecrets = map === undefined ? [] : stageSecretsOf(map.metadata.name, reader);
   const source = observeSource(volume, map, reader);
+  const neededBy = neededByOf(volume, reader);
   return {
     volume,
     places: placesOf(reader),
     isMdsAway: isMdsAway(reader),
+    namesakes: namesakesOf(volume, reader),
+    ...(neededBy === undefined ? {} : { neededBy }),
     ...(provisioned === undefined ? {} : { provisioned }),
     ...(stageSecrets.length === 0 ? {} : { stageSecrets }),
     ...(map === undefined ? {} : { map: observedMapOf(map) }),
@@ -46,6 +62,26 @@ export function observe(key: ObjectKey, reader: Reader): Observed | undefined {
       ? {}
       : { node: nodeStateOf(reader.get(KINDS.Node, { namespace: "", name })) }),
   };
+}
+
+function namesakesOf(volume: ObservedVolume, reader: Reader): NonNullable<Observed["namesakes"]> {
+  const { namespace = "", name } = volume.metadata;
+  return lookUp(reader, MAPS_BY_OWNER, `${namespace}/${name}`)
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .filter(({ metadata }) => metadata.name !== volumeIdOf(volume))
+    .map(({ metadata, spec }) => ({ id: metadata.name, ownerUid: spec.volume?.uid }));
+}
+
+function neededByOf(volume: ObservedVolume, reader: Reader): string | undefined {
+  const { namespace, deletionTimestamp } = volume.metadata;
+  if (deletionTimestamp === undefined) return undefined;
+  const id = volumeIdOf(volume);
+  const persistent = persistentVolumeOf(id, reader);
+  if (persistent !== undefined) return `PersistentVolume ${persistent}`;
+  const heir = lookUp(reader, VOLUMES_BY_ID, id).find(
+    ({ metadata }) => metadata.namespace === namespace && metadata.deletionTimestamp === undefined,
+  );
+  return heir && `RawstorVolume ${heir.metadata.name}`;
 }
 
 /** The volume that a map belongs to, or that would adopt it. */

@@ -62,6 +62,12 @@ export function provisionedVolumeOf(mapId: string, reader: Reader): ProvisionedV
   return { name: found.metadata.name, namespace };
 }
 
+/** The name of a PersistentVolume that names the map, also of a hand-written one. */
+export function persistentVolumeOf(mapId: string, reader: Reader): string | undefined {
+  const index = { name: VOLUMES_BY_MAP.name, value: mapId };
+  return reader.list(KINDS.PersistentVolume, { index })[0]?.metadata.name;
+}
+
 /** The node-stage Secrets of the PersistentVolumes that name the map, also of hand-written ones. */
 export function stageSecretsOf(mapId: string, reader: Reader): readonly SecretReference[] {
   const index = { name: VOLUMES_BY_MAP.name, value: mapId };

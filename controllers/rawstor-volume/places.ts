@@ -1,8 +1,8 @@
 // Reads the targets as places for copies. The free space of a place is what its target reports,
 // less the copies that maps have promised to it and that the report does not include yet.
-import { conditions } from "#api/meta/index.ts";
+import { conditions, REASONS } from "#api/meta/index.ts";
 import type { MapCopy, OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
+import { effectiveOstTarget, servingConditionOf } from "#api/rawstor/v1alpha1/index.ts";
 import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
 import { copyBytesOf, growthBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
 import type { Live, Reader, Tally } from "#controllers/runtime/index.ts";
@@ -93,7 +93,7 @@ function placeOf(target: Live<OstTarget>, promised: Promised): Place {
   const { weight, maintenance } = effectiveOstTarget(spec);
   const { totalBytes = 0, usedBytes = 0, availableBytes = 0 } = status?.capacity ?? {};
   const isGoing = metadata.deletionTimestamp !== undefined;
-  const ready = status?.conditions?.find(({ type }) => type === "Ready");
+  const ready = servingConditionOf(target);
   const isDown = ready?.status !== "True";
   const closed = closedBy(maintenance, { isGoing, isDown });
   // The second term covers copies that were allocated after the target's last report.
@@ -119,6 +119,7 @@ function placeOf(target: Live<OstTarget>, promised: Promised): Place {
     availableBytes,
     diskFreeBytes: status?.capacity?.diskFreeBytes,
     isFull: isFull(target),
+    ...(lacksItsDisk(target) ? { lacksItsDisk: true } : {}),
     ...((spec.overcommitPercent ?? 100) > 100 ? { isOvercommitted: true } : {}),
     ...(closed === undefined ? {} : { closed }),
     isLeaving: isGoing || maintenance === "Drain",
@@ -129,6 +130,12 @@ function placeOf(target: Live<OstTarget>, promised: Promised): Place {
 /** Whether the target reports that its file system has no room for writes. */
 export function isFull({ status }: Live<OstTarget>): boolean {
   return status?.conditions?.some(({ type }) => type === conditions.DISK_FULL) ?? false;
+}
+
+/** Whether the target has found a blank or foreign disk in place of its own. */
+export function lacksItsDisk(target: Live<OstTarget>): boolean {
+  const reason = servingConditionOf(target)?.reason;
+  return reason === REASONS.EmptyDisk || reason === REASONS.WrongDisk;
 }
 
 function closedBy(

@@ -299,6 +299,13 @@ it("an unused volume is not redundant while one of its targets is down", async (
   expect(world.seen().conditions).toContain("Redundant=False Degraded");
   expect(world.message("Redundant")).toBe("1 of 2 copies are current; a is unavailable");
   expect(world.seen().status?.redundancy).toEqual({ whole: 0, degraded: 1, lost: 0 });
+  world.target("a", 10 * GIB);
+  await world.clock.advance(5_000);
+  const events = world.server.readAll(KINDS.Event).map(({ type, note }) => `${type} ${note}`);
+  expect(events.filter((one) => one.includes("copies are current")).sort()).toEqual([
+    "Normal 2 of 2 copies are current",
+    "Warning 1 of 2 copies are current; a is unavailable",
+  ]);
 });
 
 it("a volume is not redundant while a copy has damaged blocks", async () => {
@@ -467,6 +474,7 @@ it("a stale copy is taken only when the current ones are gone and a user names i
 it("the status counts the snapshots that the promotion of a stale copy would lose", async () => {
   await world.volumeOnTwo();
   await world.change({ kind: "made" });
+  await world.disk("a", "first");
   await world.change({ kind: "open", holder: "h", node: "n", features: ["snapshots"] });
   await world.change({ kind: "leave-out", holder: "h", target: "a" });
   await world.change({ kind: "request-snapshot", snapshot: { id: "s", name: "s" } });
@@ -478,9 +486,35 @@ it("the status counts the snapshots that the promotion of a stale copy would los
     time: "2026-01-01T00:00:00Z",
   };
   await world.change({ kind: "take-snapshot", holder: "h", ...taken });
-  world.target("bb", 10 * GIB, {}, false);
+  world.server.userDelete(OST_TARGET, { namespace: "", name: "bb" });
   await world.clock.advance(5_000);
+  expect(world.seen().conditions).toContain("Ready=False Lost");
   expect(world.message("Ready")).toContain("takes a stale copy (a lacks 1 of the snapshots)");
+});
+
+it("a volume is not Lost while its current copy is only silent", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  await world.disk("a", "first");
+  await world.change({ kind: "open", holder: "h", node: "n" });
+  await world.change({ kind: "leave-out", holder: "h", target: "a" });
+  world.target("bb", 10 * GIB, {}, false);
+  await world.clock.advance(600_000);
+  expect(world.seen().conditions).toContain("Ready=False Unreachable");
+  expect(world.message("Ready")).not.toContain("promote-copy");
+});
+
+it("a copy that is still being filled is not offered for promotion", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  await world.disk("a", "first");
+  await world.change({ kind: "open", holder: "h", node: "n" });
+  await world.change({ kind: "leave-out", holder: "h", target: "a" });
+  await world.change({ kind: "join", holder: "h", target: "a" });
+  world.server.userDelete(OST_TARGET, { namespace: "", name: "bb" });
+  await world.clock.advance(5_000);
+  expect(world.seen().conditions).toContain("Ready=False Lost");
+  expect(world.message("Ready")).not.toContain("promote-copy");
 });
 
 it("with Delete a volume goes once nothing uses it and its map is gone", async () => {

@@ -3,7 +3,7 @@ import type { Node, PersistentVolume, Pod } from "kubernetes-types/core/v1.js";
 
 import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS } from "#api/meta/index.ts";
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import type { AnyController, EventDraft } from "#controllers/runtime/index.ts";
+import type { AnyController, EventDraft, StatusDraft } from "#controllers/runtime/index.ts";
 import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
 import { exportChildren, exportPodWatch, withExport } from "./export-objects.ts";
@@ -25,14 +25,17 @@ import { withPassphraseStatus } from "./passphrase-status.ts";
 import { permissions } from "./permissions.ts";
 import { PERSISTENT_VOLUMES } from "./persistent-volumes.ts";
 import { exportNamespaceOf } from "./plan/export.ts";
+import { keptDataWarnings } from "./plan/finalize.ts";
 import { begunMoveOf } from "./plan/moves/plan.ts";
 import type { Observed, VolumeCall, VolumeDefaults, VolumePlan } from "./plan/plan.ts";
+import { shownOf } from "./plan/plan.ts";
 import { planSource } from "./plan/source.ts";
 import { planVolume } from "./plan/stripes.ts";
 import { finalizeWithExport, planWithExport } from "./plan/with-export.ts";
 import type { VolumePort } from "./port.ts";
 import { withSnapshotStatus } from "./snapshot-status.ts";
 import { clonesOfMap } from "./sources.ts";
+import { redundancyEvents } from "./redundancy-events.ts";
 import { renderExport } from "./render.ts";
 import { withRevertStatus } from "./revert-status.ts";
 import type { VolumeFields } from "./status.ts";
@@ -49,6 +52,16 @@ const LOOK_AGAIN_MS = 30_000;
 function moveEvents(plan: VolumePlan): readonly EventDraft[] {
   const { message } = begunMoveOf(plan) ?? {};
   return message === undefined ? [] : [{ type: "Normal", reason: "MovingCopy", message }];
+}
+
+function statusOf(observed: Observed, plan: VolumePlan): StatusDraft<VolumeFields> {
+  const ofData = withSnapshotStatus(observed, computeVolumeStatus(observed, plan));
+  const status = withPassphraseStatus(
+    observed,
+    withExportStatus(observed, withRevertStatus(observed, ofData)),
+  );
+  const more = [...keptDataWarnings(observed), ...redundancyEvents(observed, status.conditions)];
+  return { ...status, events: [...status.events, ...more] };
 }
 
 /** The controller of RawstorVolume. `port` changes maps. */
@@ -102,13 +115,7 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
       for (const call of calls) await at.change(call, signal);
     },
     events: (_observed, next, { kind }) => (kind === "applied" ? moveEvents(next) : []),
-    computeStatus: (observed, next) => {
-      const ofData = withSnapshotStatus(observed, computeVolumeStatus(observed, next));
-      return withPassphraseStatus(
-        observed,
-        withExportStatus(observed, withRevertStatus(observed, ofData)),
-      );
-    },
+    computeStatus: (observed, next) => statusOf(shownOf(observed, next), next),
     requeueAfterMs: (_observed, { trouble, shortage, dueInMs }) =>
       trouble === undefined && shortage === undefined
         ? dueInMs

@@ -3,9 +3,8 @@ import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { MapSource, VolumeSnapshotStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { parseSnapshotFailure } from "#api/workload/older-texts.ts";
 import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
-import { present } from "#controllers/objects/index.ts";
+import { present, sizeText } from "#controllers/objects/index.ts";
 
-import { sizeText } from "./plan/placement.ts";
 import { isReassigned, type Observed } from "./plan/plan.ts";
 import { ratioOf, type computeStatus, type VolumeFields } from "./status.ts";
 

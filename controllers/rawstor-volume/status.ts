@@ -1,5 +1,5 @@
 // Status of a volume from its map.
-import { ANNOTATIONS, conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type {
   MapCopy,
   MapStripe,
@@ -12,14 +12,13 @@ import { isImmutable, isSealed } from "#api/workload/rawstor/volume/immutable-vo
 import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { PAUSED_MESSAGE } from "#api/workload/rawstor/volume/volume-pause.ts";
-import { snapshotsMissingOn } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import type { Warning } from "#controllers/objects/index.ts";
-import { canonicalQuantity, present, warningsOf } from "#controllers/objects/index.ts";
+import { canonicalQuantity, present, warningsOf, sizeText } from "#controllers/objects/index.ts";
 
 import { damageText } from "./plan/damage-text.ts";
 import { fullTargets, leastFree } from "./plan/full-disks.ts";
 import { spreadCount } from "./plan/kept-copies.ts";
-import { sizeText } from "./plan/placement.ts";
+import { outageOf } from "./plan/outage.ts";
 import type { Observed, ObservedMap, VolumePlan } from "./plan/plan.ts";
 import { DATA_DELETED, servedCopies, volumeIdOf, wasAllocated } from "./plan/plan.ts";
 import { suspectRangesOf } from "./plan/suspect-ranges.ts";
@@ -50,7 +49,7 @@ export function computeStatus(
   const redundant = redundantWord(observed, stripe, plan.shortage);
   // A healthy volume with one copy is not redundant, but Redundant=False would report a fault.
   const isSingle = map?.spec.policy.copies === 1 && redundant.status === "True";
-  const ready = map?.isPaused === true ? PAUSED : readyWord(observed, allocated);
+  const ready = map?.isPaused === true ? PAUSED : readyWord(observed, allocated, stripe);
   const troubles = [...diskFull(observed), ...mountFailed(map)];
   return {
     fields: { ...fieldsOf(observed), ...present({ locality: plan.locality, move: plan.move }) },
@@ -200,28 +199,18 @@ function staleText({ copies }: RawstorMapSpec, served: readonly MapCopy[]): stri
     .join(", ");
 }
 
-function readyWord(observed: Observed, allocated: Word): Word {
+function readyWord(observed: Observed, allocated: Word, stripe: MapStripe | undefined): Word {
   const { map } = observed;
   if (map === undefined || allocated.status !== "True") return allocated;
-  const { policy, copies } = map.spec;
+  const { policy } = map.spec;
   const [failed] = mountFailed(map);
   const node = attachmentOf(map.spec)?.node;
   const waits = node === undefined || failed !== undefined ? "" : `; I/O on node ${node} waits`;
   const served = servedCopies(observed, map);
   if (served.length === 0) {
-    const away = copiesIn(map.spec, "Current").map(({ target }) => target);
-    const stale = copies
-      .filter(({ state }) => state !== "Current")
-      .map(({ target }) => {
-        const count = snapshotsMissingOn(map.spec, target).length;
-        return count === 0 ? target : `${target} lacks ${String(count)} of the snapshots`;
-      });
-    const way = `annotation ${ANNOTATIONS.promoteCopy} takes a stale copy (${stale.join(", ")})`;
-    const message = `its current copies do not serve: ${away.join(", ")}${waits}`;
     return {
       status: "False",
-      reason: stale.length === 0 ? REASONS.Unreachable : REASONS.Lost,
-      message: stale.length === 0 ? message : `${message}; if they are lost, ${way}`,
+      ...outageOf(observed, { ...map.spec, ...present({ stripe }) }, waits),
     };
   }
   if (failed !== undefined) {

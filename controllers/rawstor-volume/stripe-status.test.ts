@@ -123,3 +123,26 @@ it.each([
     refusal: { path, message: expect.stringMatching(message) },
   });
 });
+
+it("a copy that may be half reverted is promoted only with a second annotation", () => {
+  const last = { id: "r", state: "Ended", snapshotId: "s", safetyId: "t" } as const;
+  const reverts = { requests: ["r"], last: { ...last, beganEpoch: 1, endedEpoch: 1 } };
+  const copies = [
+    { target: "gone", address: "t:1", state: "Current" },
+    { target: "b1", address: "t:1", state: "Out", currentUntilEpoch: 1 },
+  ] as const;
+  const seen = { map: stripe(0, { reverts }), laterStripes: [stripe(1, { copies }), stripe(2)] };
+  const judgeWith = (annotations: Readonly<Record<string, string>>) => {
+    const head = { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorVolume" } as const;
+    const metadata = { ...owner, annotations };
+    return judge({ ...seen, volume: { ...head, metadata, spec: { size: "8Mi", policy } } });
+  };
+  const asked = judgeWith({ "rawstor.io/promote-copy": "b1" });
+  expect(JSON.stringify(asked.plan.calls)).not.toContain("promote");
+  expect(asked.said["Ready"]).toContain("rawstor.io/accept-mixed-copy=b1 promotes it anyway");
+  const accepted = judgeWith({
+    "rawstor.io/promote-copy": "b1",
+    "rawstor.io/accept-mixed-copy": "b1",
+  });
+  expect(accepted.plan.calls).toMatchObject([{ change: { kind: "promote", target: "b1" } }]);
+});

@@ -55,12 +55,12 @@ function asVolume(
   layout: MapStripe,
 ): Observed {
   const { stripe, attachment: _, lease: _lease, ...spec } = map.spec;
-  const { attachment, lease } = first.spec;
+  const { attachment, lease, reverts } = first.spec;
   const volumeId = stripeIdOf(layout.volumeId, stripe?.index ?? 0);
   return {
     ...observed,
     volume: { ...observed.volume, spec: { ...observed.volume.spec, volumeId } },
-    map: { ...map, spec: { ...spec, ...present({ attachment, lease }) } },
+    map: { ...map, spec: { ...spec, ...present({ attachment, lease, reverts }) } },
   };
 }
 

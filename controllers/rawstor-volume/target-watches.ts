@@ -1,6 +1,7 @@
 // Decides which volumes are requeued when a target changes. Targets report their space every few
 // seconds while volumes heal, so each kind of change wakes only the affected volumes.
 import type { OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { servingConditionOf } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_DAMAGE_LISTED_MAX } from "#api/workload/rawstor/ost.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
@@ -8,7 +9,7 @@ import { keyOf, watch } from "#controllers/runtime/index.ts";
 
 import { lookUp, MAP, MAPS_BY_TARGET, TARGET, VOLUMES_BY_LACK } from "./indexes.ts";
 import { volumesOfMap } from "./observe.ts";
-import { isFull } from "./places.ts";
+import { isFull, lacksItsDisk } from "./places.ts";
 import { diskFreeText } from "./plan/full-disks.ts";
 
 type Target = Live<OstTarget>;
@@ -64,7 +65,8 @@ function stateOf(target: Target): unknown {
     status?.address,
     status?.incarnation,
     status?.topology,
-    status?.conditions?.find(({ type }) => type === "Ready")?.status,
+    servingConditionOf(target)?.status,
+    lacksItsDisk(target),
     isFull(target),
   ];
 }

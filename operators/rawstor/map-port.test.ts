@@ -27,6 +27,7 @@ it("the map of a segment records its store and its name", async () => {
     labels: { [LABELS.s3Store]: "my-store" },
     annotations: {
       [ANNOTATIONS.adoptableBy]: "rawstor-s3",
+      [ANNOTATIONS.formerName]: "my-store-0a1b",
       [ANNOTATIONS.s3Segment]: "my-store-0a1b",
     },
   });
@@ -38,7 +39,10 @@ it.each([
 ])("a volume in %s with the features %p is no segment", async (namespace, features) => {
   expect(await metadataAfterDisowning(namespace, features)).toEqual({
     name: "id",
-    annotations: { [ANNOTATIONS.adoptableBy]: namespace },
+    annotations: {
+      [ANNOTATIONS.adoptableBy]: namespace,
+      [ANNOTATIONS.formerName]: "my-store-0a1b",
+    },
   });
 });
 

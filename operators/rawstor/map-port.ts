@@ -1,15 +1,17 @@
 import { PlatformError } from "#api/base/index.ts";
 import { ANNOTATIONS, FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import { RAWSTOR_MAP, type RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { isImmutable } from "#api/workload/rawstor/volume/immutable-volume.ts";
 import type { MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import { changeMap, MAP_FINALIZER } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused, PAUSED_MESSAGE } from "#api/workload/rawstor/volume/volume-pause.ts";
 import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { segmentMarksOf } from "#api/workload/s3/s3-marks.ts";
+import { mapIdOf } from "#controllers/rawstor-volume/persistent-volumes.ts";
 import type { CreateExportKey } from "#controllers/rawstor-volume/plan/export-model.ts";
 import type { VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
-import { defineKind, isStatus, type Client, type Live } from "#controllers/runtime/index.ts";
+import { defineKind, isStatus, KINDS, type Client, type Live } from "#controllers/runtime/index.ts";
 
 import { createExportKey } from "./export-key.ts";
 
@@ -24,10 +26,14 @@ class MapRefusedError extends PlatformError {
   override readonly code = "MAP_REFUSED";
 }
 
-/** The map's metadata after a change. Disowning records in the same write who may adopt the map. */
+/** The map's metadata after a change. Disowning records the former owner in the same write. */
 function metadataAfter({ metadata, spec }: Live<RawstorMap>, change: MapChange): Live["metadata"] {
   if (change.kind !== "disown" || spec.volume === undefined) return metadata;
-  const annotations = { ...metadata.annotations, [ANNOTATIONS.adoptableBy]: spec.volume.namespace };
+  const annotations = {
+    ...metadata.annotations,
+    [ANNOTATIONS.adoptableBy]: spec.volume.namespace,
+    [ANNOTATIONS.formerName]: spec.volume.name,
+  };
   const marks = segmentMarksOf(spec);
   if (marks === undefined) return { ...metadata, annotations };
   const labels = { ...metadata.labels, ...marks.labels };
@@ -61,16 +67,31 @@ export class OperatorVolumePort implements VolumePort {
       case "create-export-key":
         return this.#addExportKey(call, signal);
       case "delete-map":
-        return this.#delete(call.id, signal);
+        return this.#delete(call, signal);
     }
   }
 
-  async #delete(id: string, signal: AbortSignal): Promise<void> {
+  async #delete(
+    { id, ownerUid }: Extract<VolumeCall, { kind: "delete-map" }>,
+    signal: AbortSignal,
+  ): Promise<void> {
     const key = { namespace: "", name: id };
     const map = await this.#client.get(MAPS, key, { signal });
     if (map === undefined) return;
     if (isPaused(map)) throw new MapRefusedError(PAUSED_MESSAGE);
-    await this.#client.delete(MAPS, key, { signal });
+    if (ownerUid === undefined) {
+      await this.#client.delete(MAPS, key, { signal });
+      return;
+    }
+    // The deletion is final, so it does not rely on the caches from which it was planned.
+    if (map.spec.volume?.uid !== ownerUid) throw new MapRefusedError("its map has been retained");
+    const volumes = isImmutable(map.spec)
+      ? []
+      : await this.#client.list(KINDS.PersistentVolume, { signal });
+    const user = volumes.find((volume) => mapIdOf(volume) === id)?.metadata.name;
+    if (user !== undefined) throw new MapRefusedError(`PersistentVolume ${user} names its map`);
+    const { resourceVersion } = map.metadata;
+    await this.#client.delete(MAPS, key, { resourceVersion, signal });
   }
 
   async #addExportKey(call: CreateExportKey, signal: AbortSignal): Promise<void> {

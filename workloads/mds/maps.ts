@@ -16,7 +16,7 @@ import type {
   RawstorMapStatus,
   SnapshotSpace,
 } from "#api/rawstor/v1alpha1/index.ts";
-import { OST_TARGET, RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
+import { OST_TARGET, RAWSTOR_MAP, servingConditionOf } from "#api/rawstor/v1alpha1/index.ts";
 import type { MapChange, MapRefusal } from "#api/workload/rawstor/volume/volume-map.ts";
 import { changeMap, MAP_FINALIZER } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused, PAUSED_MESSAGE } from "#api/workload/rawstor/volume/volume-pause.ts";
@@ -128,9 +128,10 @@ export class KubeMaps implements MapStore {
     };
     for (const verb of ["add", "update", "delete"] as const) this.#maps.on(verb, notify);
     for (const verb of ["add", "update"] as const) {
-      this.#targets.on(verb, ({ metadata: { name = "" }, status }) => {
-        for (const { id } of status?.damage ?? []) notify({ metadata: { name: id } });
-        const ready = status?.conditions?.find(({ type }) => type === "Ready")?.status;
+      this.#targets.on(verb, (target) => {
+        const { name = "" } = target.metadata;
+        for (const { id } of target.status?.damage ?? []) notify({ metadata: { name: id } });
+        const ready = servingConditionOf(target)?.status;
         if (this.#readiness.get(name) === ready) return;
         this.#readiness.set(name, ready);
         this.#mapsOn(name).forEach(notify);

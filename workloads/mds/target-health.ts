@@ -1,13 +1,14 @@
 // Whether a storage target is down or has lost its disk, according to the status of its OstTarget.
 import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { servingConditionOf } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 
 import type { MapStore } from "./maps.ts";
 
-/** How long a target has not been ready. Undefined if it is ready or has no such condition. */
+/** How long a target has not served. Undefined if it serves or has no status. */
 export function downForMs(maps: Pick<MapStore, "targets">, name: string): number | undefined {
   const target = maps.targets().find(({ metadata }) => metadata.name === name);
-  const ready = target?.status?.conditions?.find(({ type }) => type === "Ready");
+  const ready = target && servingConditionOf(target);
   if (ready === undefined || ready.status === "True") return undefined;
   return Date.now() - new Date(ready.lastTransitionTime).getTime();
 }

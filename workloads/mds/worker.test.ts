@@ -4,6 +4,7 @@ import { expect, it, jest } from "@jest/globals";
 import type { CopyState, MapWork, OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
+import { RawstorError } from "#workloads/rawstor/index.ts";
 
 import { MapRefusedError, type MapStore } from "./maps.ts";
 import type { TargetObjects } from "./ports.ts";
@@ -11,7 +12,11 @@ import { Worker } from "./worker.ts";
 
 const ID = "0195f6c2-7a1e-7c3d-9b40-5e2f10a4c6d8";
 
-function setUp(options: { readonly isDeleted?: boolean; readonly fails?: string }) {
+function setUp(options: {
+  readonly isDeleted?: boolean;
+  readonly fails?: string;
+  readonly hasRival?: boolean;
+}) {
   const spec = newMap({
     sizeBytes: 4096,
     policy: { copies: 2, minCopies: 1, failureDomain: "Host" },
@@ -26,6 +31,7 @@ function setUp(options: { readonly isDeleted?: boolean; readonly fails?: string 
   };
   const log: string[] = [];
   const ends: (() => void)[] = [];
+  let { hasRival = false } = options;
   const store: MapStore = {
     get: () => map,
     read: () => (map === undefined ? Promise.reject(new Error("gone")) : Promise.resolve(map)),
@@ -53,6 +59,10 @@ function setUp(options: { readonly isDeleted?: boolean; readonly fails?: string 
   const objects: TargetObjects = {
     layers: () => Promise.resolve([]),
     make: ({ target }, volumeId, { sizeBytes }) => {
+      if (hasRival) {
+        hasRival = false;
+        return Promise.reject(new RawstorError("RAWSTOR_REFUSED", "allocate: EEXIST"));
+      }
       if (target === options.fails) return Promise.reject(new Error("no space"));
       log.push(`make ${target} ${volumeId === ID ? sizeBytes : "?"}`);
       return Promise.resolve();
@@ -88,6 +98,13 @@ it("tells which target does not take it", async () => {
   stop();
   expect(log).toEqual(["make a 4096", "b: no space"]);
   expect(map()?.spec.epoch).toBe(0);
+});
+
+it("reports nothing when another instance creates the same object", async () => {
+  const { log, ended, stop } = setUp({ hasRival: true });
+  await ended;
+  stop();
+  expect(log.slice(-2)).toEqual(["made", "well"]);
 });
 
 it("releases the objects of a deleted map where there still is a target", async () => {
@@ -192,10 +209,13 @@ interface RetiredCopy {
   readonly currentEpoch?: number | Error;
   /** The complete layers of "b". */
   readonly layers?: readonly string[];
+  /** Whether the OstTargets are being deleted. */
+  readonly isDeleted?: boolean;
 }
 
 it.each<readonly [string, RetiredCopy, string]>([
   ["the stored map agrees", {}, "released"],
+  ["its target is being deleted", { isDeleted: true }, "released"],
   ["the target has a current copy again", { stored: ["Current", "Current"] }, "kept"],
   ["the target has a newer epoch than the stored map", { retiredEpoch: 4 }, "kept"],
   ["the current copy has a newer epoch than the stored map", { currentEpoch: 4 }, "kept"],
@@ -221,7 +241,12 @@ it.each<readonly [string, RetiredCopy, string]>([
       snapshots: [{ id: "monday", name: "monday", state: "Ready", layer: "layer", epoch: 2 }],
     },
   });
-  const status = { conditions: [{ type: "Ready", status: "True" }] };
+  const deleting = [
+    { type: "Ready", status: "False", reason: "Deleting" },
+    { type: "DiskHealthy", status: "True" },
+  ];
+  const ready = [{ type: "Ready", status: "True" }];
+  const status = { conditions: given.isDeleted === true ? deleting : ready };
   const store = {
     get: () => mapWith(cached),
     read: () => Promise.resolve(mapWith(stored)),

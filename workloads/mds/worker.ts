@@ -3,12 +3,14 @@
 // it without leader election, so each step must be safe to repeat and to run concurrently.
 import { backoffMs, errorMessage, PlatformError, type Logger } from "#api/base/index.ts";
 import type { MapCopy, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { servingConditionOf } from "#api/rawstor/v1alpha1/index.ts";
 import { isImmutable } from "#api/workload/rawstor/volume/immutable-volume.ts";
 import { isCopyingBack } from "#api/workload/rawstor/volume/revert-state.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";
 import { readyLayersOn } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
+import { RawstorError } from "#workloads/rawstor/index.ts";
 
 import { Fencing } from "./fencing.ts";
 import { Lane } from "./lane.ts";
@@ -40,7 +42,7 @@ interface Step {
   readonly run: () => Promise<void>;
 }
 
-/** A step was chosen from a cached map that has changed since. It is retried without a report. */
+/** A step had an outdated map, or may have met another instance. It is retried without a report. */
 class OutdatedError extends PlatformError {
   override readonly name = "OutdatedError";
   override readonly code = "MAP_OUTDATED";
@@ -295,7 +297,17 @@ export class Worker {
     const id = nameOf(map);
     const copies = copiesIn(map.spec, "Current");
     this.#unconfirmed.set(id, copies);
-    await forAllCopies(copies, (copy) => this.#objects.make(copy, id, map.spec));
+    try {
+      await forAllCopies(copies, (copy) => this.#objects.make(copy, id, map.spec));
+    } catch (cause: unknown) {
+      // A target refuses an object that another instance is creating. That instance clears the
+      // report only once, so a refusal is reported only when it repeats.
+      const { cause: inner } = cause as Error;
+      const isRefused = inner instanceof RawstorError && inner.code === "RAWSTOR_REFUSED";
+      if (!isRefused || this.#failureCounts.has(id)) throw cause;
+      this.#log.info("creation is retried", { volume: id, error: errorMessage(cause) });
+      throw new OutdatedError();
+    }
     const isConfirmed = await this.#maps.confirmObjects(map);
     if (!isConfirmed) throw new OutdatedError();
     this.#unconfirmed.delete(id);
@@ -348,12 +360,11 @@ export class Worker {
     this.#log.warn("a volume is sealed, because its writer does not repair it", { volume });
   }
 
-  /** Whether a replica is retired and out, and its target is either ready or has been deleted. */
+  /** Whether a replica is retired and out, and its target either serves or no longer exists. */
   #mayDeleteCopy({ target: name, state, retiring }: MapCopy): boolean {
     if (retiring !== true || state !== "Out") return false;
     const target = this.#maps.targets().find(({ metadata }) => metadata.name === name);
-    const ready = target?.status?.conditions?.find(({ type }) => type === "Ready");
-    return target === undefined || ready?.status === "True";
+    return target === undefined || servingConditionOf(target)?.status === "True";
   }
 
   /** Deletes a retired replica's object from its target, then removes the replica from the map. */

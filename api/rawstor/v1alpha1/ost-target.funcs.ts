@@ -1,8 +1,9 @@
 // The identity of the kind OstTarget, and the defaults of its fields.
 
-import { RAWSTOR_GROUP, ZONE_LABEL, type KindId, type Quantity } from "../../meta/index.ts";
+import type { Condition, KindId, Quantity } from "../../meta/index.ts";
+import { conditions, RAWSTOR_GROUP, REASONS, ZONE_LABEL } from "../../meta/index.ts";
 
-import type { Maintenance, OstTargetSpec } from "./ost-target.ts";
+import type { Maintenance, OstTarget, OstTargetSpec } from "./ost-target.ts";
 
 /** Group, version and names of the kind OstTarget. */
 export const OST_TARGET = {
@@ -56,6 +57,16 @@ export function effectiveTopology(
     rack: spec.topology?.rack ?? nodeLabels[RACK_LABEL],
     zone: spec.topology?.zone ?? nodeLabels[ZONE_LABEL],
   };
+}
+
+/**
+ * The condition that says whether the target serves its copies. A target that is being deleted is
+ * never Ready, but serves until they have moved, so the state of its disk counts instead.
+ */
+export function servingConditionOf({ status }: Pick<OstTarget, "status">): Condition | undefined {
+  const find = (type: string) => status?.conditions?.find((one) => one.type === type);
+  const ready = find(conditions.READY);
+  return ready?.reason === REASONS.Deleting ? (find(conditions.DISK_HEALTHY) ?? ready) : ready;
 }
 
 function mediumOf(spec: OstTargetSpec): TargetMedium | undefined {

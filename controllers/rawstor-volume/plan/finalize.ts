@@ -3,10 +3,11 @@ import { ANNOTATIONS, REASONS } from "#api/meta/index.ts";
 import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { isClaimVolume, isDataDeleted, isIncomplete } from "#api/workload/rawstor/claim-volume.ts";
 import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import type { Warning } from "#controllers/objects/index.ts";
 
 import type { Place } from "./placement.ts";
 import type { Observed, ObservedMap, ObservedVolume, VolumeCall } from "./plan.ts";
-import { volumeIdOf } from "./plan.ts";
+import { releasesOf, volumeIdOf } from "./plan.ts";
 
 /** The finalizer's result; mirrors the framework's type Finalization. */
 export type VolumeFinalization =
@@ -24,8 +25,13 @@ export type VolumeFinalization =
  * may outlive the namespace.
  */
 export function finalize(observed: Observed): VolumeFinalization {
-  const { volume, map, laterStripes = [], places, provisioned } = observed;
+  const { volume, map, laterStripes = [], places } = observed;
   const { uid } = volume.metadata;
+  const released = releasesOf(observed);
+  if (released.length > 0) {
+    const message = "a map that it no longer names is being retained";
+    return { kind: "waiting", reason: REASONS.Deleting, message, calls: released };
+  }
   if (map?.spec.volume?.uid !== uid) return { kind: "done" };
   const id = volumeIdOf(volume);
   const isKeptForSnapshots = map.isGoing && (map.spec.snapshots?.length ?? 0) > 0;
@@ -33,9 +39,8 @@ export function finalize(observed: Observed): VolumeFinalization {
   // for an incomplete one.
   const isUnfinished = isClaimVolume(volume.metadata) && isIncomplete(map.spec);
   const isDeleted = isUnfinished || deletesData(volume);
-  // Users can edit labels and policy, so keep a provisioned volume's map for DeleteVolume to
-  // delete.
-  if (isKeptForSnapshots || !isDeleted || (provisioned !== undefined && !map.isGoing)) {
+  // The data of a PersistentVolume goes only by DeleteVolume, whatever labels and policy say.
+  if (isKeptForSnapshots || !isDeleted || (observed.neededBy !== undefined && !map.isGoing)) {
     const { selector } = volume.spec.policy ?? {};
     const calls: VolumeCall[] = [
       { kind: "change-map", id, change: { kind: "disown", uid, selector } },
@@ -52,8 +57,18 @@ export function finalize(observed: Observed): VolumeFinalization {
   return {
     kind: "waiting",
     ...releaseProgress([map, ...laterStripes.filter((one) => one !== undefined)], places),
-    ...(map.isGoing ? {} : { calls: [{ kind: "delete-map", id }] }),
+    ...(map.isGoing ? {} : { calls: [{ kind: "delete-map", id, ownerUid: uid }] }),
   };
+}
+
+/** The warning that a volume leaves its data although its policy says Delete. */
+export function keptDataWarnings({ volume, map, neededBy }: Observed): readonly Warning[] {
+  if (neededBy === undefined || map?.isGoing !== false) return [];
+  if (isClaimVolume(volume.metadata) || !deletesData(volume)) return [];
+  const message =
+    `its data is kept as RawstorMap ${volumeIdOf(volume)} in spite of deletionPolicy Delete, ` +
+    `because ${neededBy} names it`;
+  return [{ type: "Warning", reason: REASONS.DataRetained, message }];
 }
 
 /** Whether the data is deleted too. For a claim, only DeleteVolume decides this, not the policy. */

@@ -1,7 +1,8 @@
 // The free space of the disks that hold a volume's copies. Pure.
 import type { MapCopy } from "#api/rawstor/v1alpha1/index.ts";
+import { sizeText } from "#controllers/objects/index.ts";
 
-import { sizeText, type Place } from "./placement.ts";
+import type { Place } from "./placement.ts";
 
 /** Targets of these copies whose file systems are full. */
 export function fullTargets(

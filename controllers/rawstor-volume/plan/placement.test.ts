@@ -1,6 +1,7 @@
+import { sizeText } from "#controllers/objects/index.ts";
 import { describe, expect, it } from "@jest/globals";
 
-import { place, sizeText, type Place, type Placing } from "./placement.ts";
+import { place, type Place, type Placing } from "./placement.ts";
 
 const GIB = 2 ** 30;
 

@@ -7,6 +7,7 @@ import { sha256, type LabelSelector } from "#api/meta/index.ts";
 import type { FailureDomain, ObjectDamage } from "#api/rawstor/v1alpha1/index.ts";
 import { utf8Encode } from "#api/base/index.ts";
 import { selectorAdviceOf, selects } from "#api/workload/rawstor/target-selector.ts";
+import { sizeText } from "#controllers/objects/index.ts";
 
 /** A target as a candidate for holding a copy. */
 export interface Place {
@@ -38,6 +39,8 @@ export interface Place {
   readonly diskFreeBytes?: number | undefined;
   /** True if the target's file system has no room for writes. */
   readonly isFull?: boolean;
+  /** True if the target has found a blank or foreign disk in place of its own. */
+  readonly lacksItsDisk?: boolean;
   /** True if the target promises more space than its disk has. */
   readonly isOvercommitted?: boolean;
   /** The reason why the target takes no new copies, such as `is cordoned`. */
@@ -173,17 +176,4 @@ function shortage(wanted: Placing, all: readonly Place[]): string {
   const rest = others.length > REASONS_MAX ? [`${others.length - REASONS_MAX} more`] : [];
   const advice = selectorAdviceOf(wanted.selector, all);
   return [`${need} wanted, ${has}`, ...advice, ...others.slice(0, REASONS_MAX), ...rest].join("; ");
-}
-
-const UNITS = ["", "Ki", "Mi", "Gi", "Ti", "Pi"];
-
-/** Formats a size such as `1.5Gi`, rounded down. */
-export function sizeText(bytes: number): string {
-  let unit = 0;
-  let value = Math.max(0, bytes);
-  while (value >= 1024 && unit < UNITS.length - 1) {
-    value /= 1024;
-    unit += 1;
-  }
-  return `${Math.floor(value * 10) / 10}${UNITS[unit] ?? ""}`;
 }

@@ -2,7 +2,7 @@
 //
 // The operator decides where the copies should be and how large they are. mds, or the client that
 // uses the volume, creates, fills and releases the objects, and records their state in the map.
-import { ANNOTATIONS, REASONS } from "#api/meta/index.ts";
+import { ANNOTATIONS, LABELS, REASONS } from "#api/meta/index.ts";
 import type {
   EffectiveRawstorVolume,
   MapCopy,
@@ -15,11 +15,13 @@ import type {
   VolumeMove,
 } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { isDataDeleted } from "#api/workload/rawstor/claim-volume.ts";
+import { isClaimVolume, isDataDeleted } from "#api/workload/rawstor/claim-volume.ts";
 import { creationFeaturesOf } from "#api/workload/rawstor/volume/immutable-volume.ts";
 import type { AttachmentChange } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import type { MakingChange, WantedChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import { copiesIn, newMap } from "#api/workload/rawstor/volume/volume-map.ts";
+import { mayStayMixed } from "#api/workload/rawstor/volume/volume-revert.ts";
+import { mayShrink, requestSize } from "#api/workload/rawstor/volume/volume-size.ts";
 import type { SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import type { ReaderChange } from "#api/workload/rawstor/volume/volume-source.ts";
 import type { StripeLayout } from "#api/workload/rawstor/volume/volume-stripes.ts";
@@ -28,7 +30,7 @@ import {
   stripeIdOf,
   volumeBytesOf,
 } from "#api/workload/rawstor/volume/volume-stripes.ts";
-import { parseQuantity } from "#controllers/objects/index.ts";
+import { parseQuantity, present, sizeText } from "#controllers/objects/index.ts";
 
 import { accessChanges, accessOf, accessProblem } from "./access.ts";
 import { planCopies, type Copies, type Timing } from "./copies.ts";
@@ -36,7 +38,7 @@ import type { CreateExportKey, ObservedExport } from "./export-model.ts";
 import { modeProblem, startingCopies, waitsForTargets, withoutOvercommitted } from "./immutable.ts";
 import type { NodeState } from "./handover.ts";
 import { passphraseChanges } from "./passphrase.ts";
-import { sizeText, type Place } from "./placement.ts";
+import type { Place } from "./placement.ts";
 import { layoutProblem } from "./stripe-layout.ts";
 import { placeVolume, type PlacedStripe } from "./stripe-placement.ts";
 
@@ -95,6 +97,10 @@ export interface Observed {
   readonly node?: NodeState;
   /** The PersistentVolume that names its map, if the driver provisioned one. */
   readonly provisioned?: ProvisionedVolume;
+  /** While the volume is being deleted: kind and name of another object that names its map. */
+  readonly neededBy?: string;
+  /** The other maps that belong, or last belonged, to a volume of this namespace and name. */
+  readonly namesakes?: readonly { readonly id: string; readonly ownerUid: string | undefined }[];
   /** The nodeStageSecretRef of each PersistentVolume that names its map. */
   readonly stageSecrets?: readonly { readonly name?: string; readonly namespace?: string }[];
   /** Whether mds has no Ready pod. */
@@ -117,10 +123,19 @@ export type VolumeCall =
         | SnapshotChange
         | Extract<AttachmentChange, { kind: "revoke" }>;
     }
-  /** Deleting a map releases its objects on all targets. */
-  | { readonly kind: "delete-map"; readonly id: string };
+  /**
+   * Deleting a map releases its objects on all targets. With `ownerUid`, the call is refused unless
+   * the map still belongs to that volume, and no PersistentVolume names it.
+   */
+  | { readonly kind: "delete-map"; readonly id: string; readonly ownerUid?: string };
 
-type Problem = { readonly reason: string; readonly message: string; readonly path?: string };
+type Problem = {
+  readonly reason: string;
+  readonly message: string;
+  readonly path?: string;
+  /** True for a refusal that can end without an event that wakes the volume. */
+  readonly isPolled?: true;
+};
 
 /** The decisions of one pass over a volume. */
 export interface VolumePlan {
@@ -181,10 +196,13 @@ export function wantedBytes({ spec }: RawstorVolume): number {
 export function plan(observed: Observed, now: Date, defaults: VolumeDefaults): VolumePlan {
   const { volume, map } = observed;
   const effective = effectiveRawstorVolume(volume.spec);
+  const released = releasesOf(observed);
+  if (released.length > 0) return { calls: released };
   const refusal =
     invalid(volume, effective) ??
     layoutProblem(volume, map?.spec) ??
     foreign(observed, defaults) ??
+    retainedData(observed) ??
     modeProblem(volume, map?.spec) ??
     accessProblem(volume, map?.spec);
   if (refusal !== undefined) return { refusal, calls: [] };
@@ -248,6 +266,17 @@ export function isReassigned({
   );
 }
 
+/**
+ * The observation from which the status is computed. The API server holds the spec fixed once the
+ * status has a `volumeId`, so a refused volume shows only an own map that it has shown already.
+ */
+export function shownOf(observed: Observed, { refusal }: VolumePlan): Observed {
+  const { map, laterStripes: _, ...mapless } = observed;
+  const { metadata, status } = observed.volume;
+  const isOwn = map?.spec.volume?.uid === metadata.uid && status?.volumeId !== undefined;
+  return refusal === undefined || isOwn ? observed : mapless;
+}
+
 /** Current copies on targets that serve the disk of the copy. */
 export function servedCopies(
   { places }: Pick<Observed, "places">,
@@ -267,12 +296,20 @@ export function servedCopies(
 function promotions(observed: Observed, map: ObservedMap): readonly WantedChange[] {
   const target = observed.volume.metadata.annotations?.[ANNOTATIONS.promoteCopy];
   const copy = map.spec.copies.find((one) => one.target === target);
-  if (copy === undefined) return [];
+  if (copy === undefined || awaitsAcceptance(observed, map.spec)) return [];
   const current = copiesIn(map.spec, "Current").length;
   const served = servedCopies(observed, map).length;
   const isStuck = map.status?.work?.trouble !== undefined && served < current;
   const mayCount = copy.state === "Current" ? isStuck : served === 0;
   return mayCount ? [{ kind: "promote", target: copy.target }] : [];
+}
+
+/** Whether the copy that a user wants to promote may be half reverted, which they must accept. */
+export function awaitsAcceptance({ volume, map: first }: Observed, spec: RawstorMapSpec): boolean {
+  const { annotations = {} } = volume.metadata;
+  const target = annotations[ANNOTATIONS.promoteCopy];
+  if (target === undefined || annotations[ANNOTATIONS.acceptMixedCopy] === target) return false;
+  return mayStayMixed({ ...spec, ...present({ reverts: first?.spec.reverts }) }, target);
 }
 
 /** The volume as the map names it. */
@@ -344,9 +381,7 @@ function changesOf(
   if (!isSame) wanted.push({ kind: "policy", policy });
   const toBytes = stripeBytesOf(spec.stripe, wantedBytes(volume), spec.stripe?.index ?? 0);
   // A stripe of an adopted volume may be larger already, if its growth was interrupted.
-  if (toBytes >= spec.sizeBytes && toBytes !== (spec.growToBytes ?? spec.sizeBytes)) {
-    wanted.push({ kind: "grow", toBytes });
-  }
+  if (requestSize(spec, toBytes).kind === "changed") wanted.push({ kind: "grow", toBytes });
   const ofPassphrase = passphraseChanges(volume, stageSecrets, spec);
   return [...wanted, ...accessChanges(volume, spec), ...ofPassphrase];
 }
@@ -377,6 +412,40 @@ function invalid(volume: ObservedVolume, effective: EffectiveRawstorVolume): Pro
   return { reason: REASONS.Invalid, path: "spec.size", message };
 }
 
+/**
+ * Retains the maps whose recorded owner is wrong: the map of a predecessor that lost its finalizer,
+ * and one that this volume took just before its `volumeId` was changed.
+ */
+export function releasesOf({ volume, map, namesakes = [] }: Observed): readonly VolumeCall[] {
+  const { namespace, name, uid } = volume.metadata;
+  const disown = (id: string, ownerUid: string): VolumeCall => {
+    return { kind: "change-map", id, change: { kind: "disown", uid: ownerUid } };
+  };
+  const owner = map?.spec.volume;
+  const isSameName = owner !== undefined && owner.namespace === namespace && owner.name === name;
+  const isInherited =
+    isSameName && owner.uid !== uid && volume.metadata.deletionTimestamp === undefined;
+  return [
+    ...(isInherited ? [disown(volumeIdOf(volume), owner.uid)] : []),
+    ...namesakes.filter(({ ownerUid }) => ownerUid === uid).map(({ id }) => disown(id, uid)),
+  ];
+}
+
+/** Refuses to start blank beside the data of an earlier volume of this name. */
+function retainedData({ volume, map, namesakes = [] }: Observed): Problem | undefined {
+  const { metadata, spec } = volume;
+  const isNew = map === undefined && spec.volumeId === undefined && !wasAllocated(volume);
+  // Programs name the volumes of claims and stores, and find their retained maps themselves.
+  const isGenerated = isClaimVolume(metadata) || metadata.labels?.[LABELS.s3Store] !== undefined;
+  const [id, ...more] = namesakes.map((one) => one.id).sort();
+  if (!isNew || isGenerated || id === undefined) return undefined;
+  const others = more.length === 0 ? "" : ` (and in ${more.join(", ")})`;
+  const message =
+    `the data of an earlier volume of this name is kept in RawstorMap ${id}${others}: adopt it ` +
+    `with "spec.volumeId: ${id}", or use another name for a blank volume`;
+  return { reason: REASONS.RetainedData, message, isPolled: true };
+}
+
 /** Refuses to adopt a volume that has another owner or is larger than the spec. */
 function foreign(observed: Observed, defaults: VolumeDefaults): Problem | undefined {
   const { volume, map, laterStripes = [] } = observed;
@@ -392,7 +461,7 @@ function foreign(observed: Observed, defaults: VolumeDefaults): Problem | undefi
   if (obstacle !== undefined) {
     return { reason: REASONS.InUse, path: "spec.volumeId", message: obstacle };
   }
-  if (wantedBytes(volume) >= sizeBytes) return undefined;
+  if (wantedBytes(volume) >= sizeBytes || mayShrink(map.spec)) return undefined;
   const message = `the volume has ${sizeText(sizeBytes)}, and volumes only grow`;
   return { reason: REASONS.Invalid, path: "spec.size", message };
 }

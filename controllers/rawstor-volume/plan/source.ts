@@ -5,8 +5,8 @@ import type { MapSnapshot, MapSource } from "#api/rawstor/v1alpha1/index.ts";
 import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { readObstacleOf, type ReaderChange } from "#api/workload/rawstor/volume/volume-source.ts";
+import { sizeText } from "#controllers/objects/index.ts";
 
-import { sizeText } from "./placement.ts";
 import type {
   Observed,
   ObservedMap,

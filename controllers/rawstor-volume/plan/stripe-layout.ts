@@ -3,9 +3,7 @@ import { REASONS } from "#api/meta/index.ts";
 import type { RawstorMapSpec, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { chunkSizeBytes, effectivePolicy } from "#api/rawstor/v1alpha1/index.ts";
 import { STRIPES_MAX } from "#api/workload/rawstor/volume/volume-stripes.ts";
-import type { Problem } from "#controllers/objects/index.ts";
-
-import { sizeText } from "./placement.ts";
+import { sizeText, type Problem } from "#controllers/objects/index.ts";
 
 /** Why the layout of the spec cannot be served. An adopted volume keeps the layout that it has. */
 export function layoutProblem(

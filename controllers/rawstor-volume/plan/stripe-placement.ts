@@ -11,9 +11,10 @@ import {
   stripeCountsOf,
   stripeIdOf,
 } from "#api/workload/rawstor/volume/volume-stripes.ts";
+import { sizeText } from "#controllers/objects/index.ts";
 
 import type { Place, Placing } from "./placement.ts";
-import { domainOf, obstacle, place, sizeText, withPromised } from "./placement.ts";
+import { domainOf, obstacle, place, withPromised } from "./placement.ts";
 
 /** A volume whose stripes need targets. */
 export interface StripedPlacing {

@@ -227,6 +227,9 @@ it("the pod of a lost node stays until every stripe is fenced", async () => {
 });
 
 it("all stripes are retained, adopted, and deleted with stripe 0 last", async () => {
+  // A PersistentVolume would keep the data. No controller here removes its finalizer.
+  await kubectl("delete", "pv", "large", "--wait=false");
+  await patch("pv", "large", { metadata: { finalizers: null } });
   await kubectl("delete", "rvol", "large");
   await until("no owner", async () => (await stripes()).every(({ volume }) => !volume));
   const adopter = (name: string, volumeId: string): object => {

@@ -2,8 +2,9 @@
 // does not rely on the RawstorVolume, which may be gone or in the middle of releasing its map.
 import { setTimeout as delay } from "node:timers/promises";
 
-import { ANNOTATIONS, conditions } from "#api/meta/index.ts";
+import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import { servingConditionOf } from "#api/rawstor/v1alpha1/index.ts";
 import {
   isClaimVolume,
   isIncomplete,
@@ -119,8 +120,7 @@ async function assertDetached(
   const current = copiesIn(spec, "Current").map(({ target }) => target);
   const isServed = (await listTargets(kube))
     .filter(({ metadata }) => current.includes(metadata.name))
-    .flatMap(({ status }) => status?.conditions ?? [])
-    .some(({ type, status }) => type === conditions.READY && status === "True");
+    .some((target) => servingConditionOf(target)?.status === "True");
   if (isServed) throw notNow(`volume ${volumeId} is still attached to node ${node}`);
 }
 

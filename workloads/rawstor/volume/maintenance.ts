@@ -200,7 +200,13 @@ export class Maintenance {
     const { volume, holder } = membership.options;
     await Promise.all(
       this.#writeSetLinks().map(async (link) => {
-        await link.runOnTarget((target) => target.resize(volume, toBytes)).catch(asGrowthError);
+        await link
+          .runOnTarget(async (target) => {
+            // An earlier request for a larger size may have succeeded on this replica alone.
+            const { sizeBytes = 0 } = (await target.open(volume)) ?? {};
+            if (sizeBytes < toBytes) await target.resize(volume, toBytes);
+          })
+          .catch(asGrowthError);
         link.reopen();
       }),
     );

@@ -108,7 +108,7 @@ describe("a map", () => {
     expect(summary(after(changes))).toBe(want);
   });
 
-  it("grows in two steps, and never shrinks", () => {
+  it("grows in two steps, and never shrinks once it is made", () => {
     const grow: MapChange = { kind: "grow", toBytes: 200 };
     expect(after([grow])).toMatchObject({ sizeBytes: 200 });
     const wanted = after([...start, grow]);
@@ -116,7 +116,8 @@ describe("a map", () => {
     const grown = after([...start, grow, { kind: "grown", holder: "h", sizeBytes: 200 }]);
     expect(grown).toMatchObject({ sizeBytes: 200 });
     expect(grown).not.toHaveProperty("growToBytes");
-    expect(after([{ kind: "grow", toBytes: 99 }])).toBe("Smaller");
+    expect(after([{ kind: "made" }, { kind: "grow", toBytes: 99 }])).toBe("Smaller");
+    expect(after([{ kind: "grow", toBytes: 99 }])).toMatchObject({ epoch: 0, sizeBytes: 99 });
   });
 
   it("records a new size in a new epoch, once", () => {

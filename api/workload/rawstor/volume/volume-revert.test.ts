@@ -5,6 +5,7 @@ import type { RawstorMapSpec } from "../../../rawstor/v1alpha1/index.ts";
 import { VOLUME_FEATURES } from "./volume-features.ts";
 import { changeMap, type MapChange } from "./volume-map.ts";
 import { isReleasing } from "./volume-release.ts";
+import { mayStayMixed } from "./volume-revert.ts";
 import { SNAPSHOTS_MAX } from "./volume-snapshots.ts";
 
 const OLDER_FEATURES = VOLUME_FEATURES.filter((name) => name !== "revert");
@@ -119,6 +120,16 @@ it.each([
   ["has lost both snapshots", { snapshots: [] }],
 ])("a promotion does not repeat the revert of a volume that %s", (_name, change) => {
   const ended = after(copying, { kind: "leave-out", holder, target: "a" }, reverted);
+  expect([ended, { ...ended, ...change }].map((one) => mayStayMixed(one, "a"))).toEqual([
+    false,
+    true,
+  ]);
   const spec = after({ ...ended, ...change }, { kind: "promote", target: "a" });
   expect(spec.reverts?.last?.state).toBe("Ended");
+});
+
+it("a copy that was left out after the last revert is not mixed", () => {
+  const out = { kind: "leave-out", holder, target: "a" } as const;
+  const spec = after(copying, reverted, { kind: "renew", holder }, out);
+  expect(mayStayMixed({ ...spec, snapshots: [] }, "a")).toBe(false);
 });

@@ -11,6 +11,7 @@ import { attachmentOf, FAILURE_LENGTH_MAX } from "./volume-attachment.ts";
 import { usesFeature, withFeature } from "./volume-features.ts";
 import { changeSnapshots, snapshotOf, type SnapshotRequest } from "./volume-snapshots.ts";
 import { readObstacleOf } from "./volume-source.ts";
+import { isLaterStripe } from "./volume-stripes.ts";
 
 /** The most requests that a map remembers. A further one displaces the oldest. */
 export const REVERT_REQUESTS_MAX = 256;
@@ -120,6 +121,21 @@ export function withRevertOfPromoted(spec: RawstorMapSpec, target: string): Raws
   const epoch = copy?.currentUntilEpoch ?? -1;
   const isMixed = epoch >= (last.beganEpoch ?? 0) && epoch <= (last.endedEpoch ?? -1);
   return isMixed ? withLast(spec, copying(last, spec.epoch + 1)) : spec;
+}
+
+/**
+ * Whether the promotion of a copy may open a mix of the states before and after a revert, because
+ * no revert would run on it. `reverts` are those of stripe 0. A map has the epochs only of its last
+ * revert, and a later stripe has none, so other copies that are old enough count as mixed too.
+ */
+export function mayStayMixed(spec: RawstorMapSpec, target: string): boolean {
+  const { requests = [], last } = spec.reverts ?? {};
+  const copy = spec.copies.find((one) => one.target === target && one.state !== "Current");
+  const epoch = copy?.currentUntilEpoch;
+  if (epoch === undefined || last?.beganEpoch === undefined || isCopyingBack(spec)) return false;
+  if (isLaterStripe(spec)) return true;
+  if (withRevertOfPromoted(spec, target) !== spec) return false;
+  return epoch <= (last.endedEpoch ?? -1) && (epoch >= last.beganEpoch || requests.length > 1);
 }
 
 /** The map with the revert, or why it is refused. */

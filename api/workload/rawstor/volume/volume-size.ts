@@ -5,12 +5,20 @@ import type { MapOutcome } from "./map-outcome.ts";
 
 const SMALLER: MapOutcome = { kind: "refused", reason: "Smaller", message: "volumes only grow" };
 
-/** Asks for a size. The objects of a volume that does not exist yet are created with it. */
+/** Whether the size may still be lowered: the map has no objects, source or other stripes. */
+export function mayShrink({ epoch, source, stripe }: RawstorMapSpec): boolean {
+  return epoch === 0 && source === undefined && stripe === undefined;
+}
+
+/**
+ * Asks for a size. The objects of a volume that does not exist yet are created with it. The present
+ * size withdraws a request for growth.
+ */
 export function requestSize(spec: RawstorMapSpec, toBytes: number): MapOutcome {
-  if (toBytes < spec.sizeBytes) return SMALLER;
+  if (toBytes < spec.sizeBytes && !mayShrink(spec)) return SMALLER;
   if (toBytes === (spec.growToBytes ?? spec.sizeBytes)) return { kind: "same" };
-  const field = spec.epoch === 0 ? { sizeBytes: toBytes } : { growToBytes: toBytes };
-  return { kind: "changed", spec: { ...spec, ...field } };
+  const sizeBytes = spec.epoch === 0 ? toBytes : spec.sizeBytes;
+  return { kind: "changed", spec: withSize({ ...spec, growToBytes: toBytes }, sizeBytes) };
 }
 
 /**

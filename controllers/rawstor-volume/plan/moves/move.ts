@@ -7,11 +7,12 @@ import { isImmutable } from "#api/workload/rawstor/volume/immutable-volume.ts";
 import { usesFeature } from "#api/workload/rawstor/volume/volume-features.ts";
 import { isInPlace, type WantedChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import { movedBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
+import { sizeText } from "#controllers/objects/index.ts";
 
 import type { Copies } from "../copies-plan.ts";
 import { withoutOvercommitted } from "../immutable.ts";
 import { isUp } from "../kept-copies.ts";
-import { domainOf, place, sizeText, type Place } from "../placement.ts";
+import { domainOf, place, type Place } from "../placement.ts";
 
 /** The wish to move the copy of one map off one target. */
 export interface Wish {

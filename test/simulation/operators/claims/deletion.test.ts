@@ -208,3 +208,70 @@ it("a claim without room is refused for good and leaves no RawstorVolume", async
   await world.wait(20);
   expect(world.server.readAll(VOLUME).map(({ metadata }) => metadata.name)).toEqual(["pvc-data"]);
 });
+
+/** Applies a RawstorVolume without a claim, and returns the id of its map once that is made. */
+async function applyByHand(name: string, spec: object, namespace = SHOP): Promise<string> {
+  world.server.userApply(RAWSTOR_VOLUME, {
+    apiVersion: "rawstor.io/v1alpha1",
+    kind: "RawstorVolume",
+    metadata: { namespace, name },
+    spec: { size: "1Gi", ...spec },
+  } as KubeObject);
+  await world.wait();
+  const { volumeId = "" } = world.server.read(VOLUME, { namespace, name })?.status ?? {};
+  if (world.map(volumeId)?.spec.epoch === 0) await world.change(volumeId, { kind: "made" });
+  return volumeId;
+}
+
+it("a volume under Delete goes at once and leaves the map of a hand-written PersistentVolume", async () => {
+  id = await applyByHand("pvc-static", { deletionPolicy: "Delete" });
+  world.bind("pvc-static", id, { claim: "static" });
+  await world.attach(id);
+  world.server.userDelete(RAWSTOR_VOLUME, { namespace: SHOP, name: "pvc-static" });
+  await world.wait(20);
+  expect([world.volume("static"), world.map(id)?.spec.volume]).toEqual([undefined, undefined]);
+  expect(world.warned("DataRetained")).toEqual(["RawstorVolume"]);
+  await world.change(id, { kind: "detach", node: "n1", number: 2 });
+  await world.wait(20);
+  expect(isDeleted()).toBe(false);
+});
+
+it("a volume under Delete that is renamed with its volumeId keeps its data", async () => {
+  id = await applyByHand("old", { deletionPolicy: "Delete" });
+  await applyByHand("pvc-new", { volumeId: id });
+  world.server.userDelete(RAWSTOR_VOLUME, { namespace: SHOP, name: "old" });
+  await world.wait(20);
+  expect([isDeleted(), world.map(id)?.spec.volume?.name]).toEqual([false, "pvc-new"]);
+});
+
+it.each(["retained", "lost its finalizer"])(
+  "a volume that was %s and is added again names its data, and the next commit adopts it",
+  async (how) => {
+    const key = { namespace: SHOP, name: "pvc-again" };
+    id = await applyByHand(key.name, {});
+    world.server.userDelete(RAWSTOR_VOLUME, key);
+    if (how !== "retained") {
+      world.server.userPatch(RAWSTOR_VOLUME, key, { metadata: { finalizers: null } });
+    }
+    await world.wait(20);
+    expect(await applyByHand(key.name, {})).toBe("");
+    expect(world.said("again", "Stalled")).toMatch(`"spec.volumeId: ${id}"`);
+    expect(await applyByHand(key.name, {}, "other")).not.toMatch(new RegExp(`^(${id})?$`));
+    expect(await applyByHand(key.name, { volumeId: id })).toBe(id);
+    expect(world.said("again", "Ready")).toMatch(/^True/);
+  },
+);
+
+it("a volume that is refused another's map does not show it, so that its spec may change", async () => {
+  expect(await applyByHand("pvc-typo", { volumeId: id })).toBe("");
+  expect(world.said("typo", "Stalled")).toMatch(/^True InUse/);
+});
+
+it("growth by mistake is withdrawn by the next commit", async () => {
+  id = await applyByHand("pvc-grown", {});
+  await applyByHand("pvc-grown", { size: "128Gi" });
+  expect(world.map(id)?.spec.growToBytes).toBe(128 * GIB);
+  await applyByHand("pvc-grown", {});
+  expect(world.map(id)?.spec.growToBytes).toBeUndefined();
+  expect(world.said("grown", "Reconciling")).toBeUndefined();
+});
