@@ -37,7 +37,8 @@ spec:
             metadata:
               type: object
             spec:
-              description: Node, disk, usable capacity and maintenance state of a target.
+              description: Node, disk, usable capacity and maintenance state of a target. An immutable field may
+                change until status.incarnation is set.
               type: object
               properties:
                 capacity:
@@ -186,33 +187,28 @@ spec:
               x-kubernetes-validations:
                 - rule: "[has(self.path), has(self.device), has(self.volumeClaimTemplate)].exists_one(x, x)"
                   message: set exactly one of path, device, volumeClaimTemplate
-                - rule: has(self.volumeClaimTemplate) == has(oldSelf.volumeClaimTemplate)
-                  message: "volumeClaimTemplate is immutable: drain this target and make another"
-                  fieldPath: .volumeClaimTemplate
-                - rule: "!has(self.volumeClaimTemplate) || !has(oldSelf.volumeClaimTemplate) ||
-                    quantity(string(self.volumeClaimTemplate.size)).compareTo(quantity(string(oldSe\
-                    lf.volumeClaimTemplate.size))) >= 0"
-                  message: "volumeClaimTemplate.size cannot shrink: claims only grow"
+                - rule: "!has(self.capacity) || (!string({'q': self.capacity}.q).endsWith('m') ||
+                    !quantity(string({'q': self.capacity}.q)).isLessThan(quantity('1Mi'))) ||
+                    (oldSelf.hasValue() && !(!has(oldSelf.value().capacity) || (!string({'q':
+                    oldSelf.value().capacity}.q).endsWith('m') || !quantity(string({'q':
+                    oldSelf.value().capacity}.q)).isLessThan(quantity('1Mi')))))"
+                  message: "capacity: m means thousandths of a byte; use a unit such as Mi"
+                  fieldPath: .capacity
+                  optionalOldSelf: true
+                - rule: "!has(self.volumeClaimTemplate) || !has(self.volumeClaimTemplate.size) || (!string({'q':
+                    self.volumeClaimTemplate.size}.q).endsWith('m') || !quantity(string({'q':
+                    self.volumeClaimTemplate.size}.q)).isLessThan(quantity('1Mi'))) ||
+                    (oldSelf.hasValue() && !(!has(oldSelf.value().volumeClaimTemplate) ||
+                    !has(oldSelf.value().volumeClaimTemplate.size) || (!string({'q':
+                    oldSelf.value().volumeClaimTemplate.size}.q).endsWith('m') ||
+                    !quantity(string({'q':
+                    oldSelf.value().volumeClaimTemplate.size}.q)).isLessThan(quantity('1Mi')))))"
+                  message: "volumeClaimTemplate.size: m means thousandths of a byte; use a unit such as Mi"
                   fieldPath: .volumeClaimTemplate.size
-                - rule: self.nodeName == oldSelf.nodeName
-                  message: "nodeName is immutable: drain this target and make another on that node"
-                  fieldPath: .nodeName
-                - rule: "(has(self.path) ? self.path : '') == (has(oldSelf.path) ? oldSelf.path : '')"
-                  message: "path is immutable: drain this target and make another"
-                  fieldPath: .path
-                - rule: "(has(self.device) ? self.device : '') == (has(oldSelf.device) ? oldSelf.device : '')"
-                  message: "device is immutable: drain this target and make another"
-                  fieldPath: .device
-                - rule: "(has(self.volumeClaimTemplate) && has(self.volumeClaimTemplate.storageClassName) ?
-                    self.volumeClaimTemplate.storageClassName : '') ==
-                    (has(oldSelf.volumeClaimTemplate) &&
-                    has(oldSelf.volumeClaimTemplate.storageClassName) ?
-                    oldSelf.volumeClaimTemplate.storageClassName : '')"
-                  message: "volumeClaimTemplate.storageClassName is immutable: drain this target and make another"
-                  fieldPath: .volumeClaimTemplate.storageClassName
+                  optionalOldSelf: true
             status:
               description: "Observed state. Conditions: Ready, DiskHealthy, Registered, Drained, LastCopy,
-                Vacated, DiskFull."
+                Vacated, DiskFull, NodeMayExpire."
               type: object
               properties:
                 acceptedGeneration:
@@ -229,6 +225,10 @@ spec:
                   description: Size and use of the disk.
                   type: object
                   properties:
+                    available:
+                      description: availableBytes, rounded down, such as 1.5Gi.
+                      type: string
+                      maxLength: 16
                     availableBytes:
                       description: Bytes left for new objects.
                       type: integer
@@ -241,12 +241,20 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    total:
+                      description: totalBytes, rounded down, such as 1.5Gi.
+                      type: string
+                      maxLength: 16
                     totalBytes:
                       description: Bytes in total.
                       type: integer
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    used:
+                      description: usedBytes, rounded down, such as 1.5Gi.
+                      type: string
+                      maxLength: 16
                     usedBytes:
                       description: Bytes in use.
                       type: integer
@@ -435,6 +443,10 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    used:
+                      description: usedBytes, rounded down, such as 1.5Gi.
+                      type: string
+                      maxLength: 16
                     usedBytes:
                       description: Bytes that all of them take.
                       type: integer
@@ -467,6 +479,39 @@ spec:
                   maximum: 9007199254740991
               default:
                 observedGeneration: -1
+          x-kubernetes-validations:
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.incarnation)) || self.spec.nodeName ==
+                oldSelf.spec.nodeName"
+              message: "spec.nodeName is immutable: drain this target and make another on that node"
+              fieldPath: .spec.nodeName
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.incarnation)) || (has(self.spec) &&
+                has(self.spec.path) ? self.spec.path : '') == (has(oldSelf.spec) &&
+                has(oldSelf.spec.path) ? oldSelf.spec.path : '')"
+              message: "spec.path is immutable: drain this target and make another"
+              fieldPath: .spec.path
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.incarnation)) || (has(self.spec) &&
+                has(self.spec.device) ? self.spec.device : '') == (has(oldSelf.spec) &&
+                has(oldSelf.spec.device) ? oldSelf.spec.device : '')"
+              message: "spec.device is immutable: drain this target and make another"
+              fieldPath: .spec.device
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.incarnation)) || (has(self.spec) &&
+                has(self.spec.volumeClaimTemplate) &&
+                has(self.spec.volumeClaimTemplate.storageClassName) ?
+                self.spec.volumeClaimTemplate.storageClassName : '') == (has(oldSelf.spec) &&
+                has(oldSelf.spec.volumeClaimTemplate) &&
+                has(oldSelf.spec.volumeClaimTemplate.storageClassName) ?
+                oldSelf.spec.volumeClaimTemplate.storageClassName : '')"
+              message: "spec.volumeClaimTemplate.storageClassName is immutable: drain this target and make
+                another"
+              fieldPath: .spec.volumeClaimTemplate.storageClassName
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.incarnation)) || quantity(string((has(self.spec)
+                && has(self.spec.volumeClaimTemplate) && has(self.spec.volumeClaimTemplate.size) ?
+                self.spec.volumeClaimTemplate.size :
+                '0'))).compareTo(quantity(string((has(oldSelf.spec) &&
+                has(oldSelf.spec.volumeClaimTemplate) && has(oldSelf.spec.volumeClaimTemplate.size)
+                ? oldSelf.spec.volumeClaimTemplate.size : '0')))) >= 0"
+              message: "spec.volumeClaimTemplate.size cannot shrink: claims only grow"
+              fieldPath: .spec.volumeClaimTemplate.size
       subresources:
         status: {}
       additionalPrinterColumns:
@@ -480,14 +525,14 @@ spec:
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
         - name: Total
-          type: integer
-          jsonPath: .status.capacity.totalBytes
+          type: string
+          jsonPath: .status.capacity.total
         - name: Used
-          type: integer
-          jsonPath: .status.capacity.usedBytes
+          type: string
+          jsonPath: .status.capacity.used
         - name: Free
-          type: integer
-          jsonPath: .status.capacity.availableBytes
+          type: string
+          jsonPath: .status.capacity.available
         - name: Maintenance
           type: string
           jsonPath: .spec.maintenance
@@ -497,9 +542,9 @@ spec:
         - name: Orphans
           type: integer
           jsonPath: .status.snapshots.orphans
-        - name: Snapshot-Bytes
-          type: integer
-          jsonPath: .status.snapshots.usedBytes
+        - name: Snapshot-Space
+          type: string
+          jsonPath: .status.snapshots.used
         - name: Address
           type: string
           priority: 1

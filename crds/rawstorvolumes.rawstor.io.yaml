@@ -37,7 +37,8 @@ spec:
             metadata:
               type: object
             spec:
-              description: Size, mode and policy of a volume.
+              description: Size, mode and policy of a volume. An immutable field may change until status.volumeId
+                is set.
               type: object
               properties:
                 deletionPolicy:
@@ -301,7 +302,7 @@ spec:
                       minimum: 1
                       maximum: 2147483647
                 size:
-                  description: Size of the volume; may grow.
+                  description: Size of the volume; may grow, and may be lowered as far as status.size.
                   anyOf:
                     - type: integer
                     - type: string
@@ -347,66 +348,17 @@ spec:
                     || (has(self.mode) && self.mode == 'Immutable')"
                   message: erasure coding needs mode Immutable; use copies
                   fieldPath: .policy.redundancy.dataShards
-                - rule: "!has(self.policy) || !has(self.policy.chunkSize) || self.policy.chunkSize == 'Whole' ||
-                    (has(self.policy.distribution) && has(self.policy.distribution.targets) ?
-                    self.policy.distribution.targets : 0) == (has(oldSelf.policy) &&
-                    has(oldSelf.policy.distribution) && has(oldSelf.policy.distribution.targets) ?
-                    oldSelf.policy.distribution.targets : 0)"
-                  message: "policy.distribution.targets is immutable: copy the data into a new volume"
-                  fieldPath: .policy.distribution.targets
                 - rule: "!(has(self.volumeId) && has(self.source))"
                   message: "volumeId adopts a volume, source makes one: set at most one"
                   fieldPath: .source
-                - rule: "(has(self.mode) ? self.mode : 'Mutable') == (has(oldSelf.mode) ? oldSelf.mode : 'Mutable')"
-                  message: "mode is immutable: copy the data into a new volume"
-                  fieldPath: .mode
-                - rule: "(has(self.volumeId) ? self.volumeId : '') == (has(oldSelf.volumeId) ? oldSelf.volumeId : '')"
-                  message: "volumeId is immutable: make another RawstorVolume for the other volume"
-                  fieldPath: .volumeId
-                - rule: "(has(self.policy) && has(self.policy.chunkSize) ? self.policy.chunkSize : 'Whole') ==
-                    (has(oldSelf.policy) && has(oldSelf.policy.chunkSize) ? oldSelf.policy.chunkSize
-                    : 'Whole')"
-                  message: "policy.chunkSize is immutable: copy the data into a new volume"
-                  fieldPath: .policy.chunkSize
-                - rule: "(has(self.policy) && has(self.policy.checksum) ? self.policy.checksum : 'Xxh3') ==
-                    (has(oldSelf.policy) && has(oldSelf.policy.checksum) ? oldSelf.policy.checksum :
-                    'Xxh3')"
-                  message: "policy.checksum is immutable: copy the data into a new volume"
-                  fieldPath: .policy.checksum
-                - rule: "(has(self.policy) && has(self.policy.compression) ? self.policy.compression : 'None') ==
-                    (has(oldSelf.policy) && has(oldSelf.policy.compression) ?
-                    oldSelf.policy.compression : 'None')"
-                  message: "policy.compression is immutable: copy the data into a new volume"
-                  fieldPath: .policy.compression
-                - rule: "(has(self.policy) && has(self.policy.encryption) && has(self.policy.encryption.secretRef) &&
-                    has(self.policy.encryption.secretRef.name) ?
-                    self.policy.encryption.secretRef.name : '') == (has(oldSelf.policy) &&
-                    has(oldSelf.policy.encryption) && has(oldSelf.policy.encryption.secretRef) &&
-                    has(oldSelf.policy.encryption.secretRef.name) ?
-                    oldSelf.policy.encryption.secretRef.name : '')"
-                  message: "policy.encryption.secretRef.name is immutable: copy the data into a new volume"
-                  fieldPath: .policy.encryption.secretRef.name
-                - rule: "(has(self.policy) && has(self.policy.encryption) && has(self.policy.encryption.secretRef) &&
-                    has(self.policy.encryption.secretRef.key) ? self.policy.encryption.secretRef.key
-                    : 'key') == (has(oldSelf.policy) && has(oldSelf.policy.encryption) &&
-                    has(oldSelf.policy.encryption.secretRef) &&
-                    has(oldSelf.policy.encryption.secretRef.key) ?
-                    oldSelf.policy.encryption.secretRef.key : 'key')"
-                  message: "policy.encryption.secretRef.key is immutable: copy the data into a new volume"
-                  fieldPath: .policy.encryption.secretRef.key
-                - rule: "(has(self.source) && has(self.source.volume) ? self.source.volume : '') ==
-                    (has(oldSelf.source) && has(oldSelf.source.volume) ? oldSelf.source.volume :
-                    '')"
-                  message: "source.volume is immutable: it is read once, when the volume is made"
-                  fieldPath: .source.volume
-                - rule: "(has(self.source) && has(self.source.snapshotId) ? self.source.snapshotId : '') ==
-                    (has(oldSelf.source) && has(oldSelf.source.snapshotId) ?
-                    oldSelf.source.snapshotId : '')"
-                  message: "source.snapshotId is immutable: it is read once, when the volume is made"
-                  fieldPath: .source.snapshotId
-                - rule: quantity(string(self.size)).compareTo(quantity(string(oldSelf.size))) >= 0
-                  message: "size cannot shrink: copy the data into a smaller volume"
+                - rule: "!has(self.size) || (!string({'q': self.size}.q).endsWith('m') || !quantity(string({'q':
+                    self.size}.q)).isLessThan(quantity('1Mi'))) || (oldSelf.hasValue() &&
+                    !(!has(oldSelf.value().size) || (!string({'q':
+                    oldSelf.value().size}.q).endsWith('m') || !quantity(string({'q':
+                    oldSelf.value().size}.q)).isLessThan(quantity('1Mi')))))"
+                  message: "size: m means thousandths of a byte; use a unit such as Mi"
                   fieldPath: .size
+                  optionalOldSelf: true
             status:
               description: "Observed state. Conditions: Ready, Allocated, Redundant, Exported, PassphraseChanged,
                 DiskFull, MountFailed."
@@ -769,6 +721,85 @@ spec:
                   maxLength: 36
               default:
                 observedGeneration: -1
+          x-kubernetes-validations:
+            - rule: "!has(oldSelf.status) || !has(oldSelf.status.volumeId) || !has(self.spec.policy) ||
+                !has(self.spec.policy.chunkSize) || self.spec.policy.chunkSize == 'Whole' ||
+                self.spec.?policy.?distribution.?targets.orValue(0) ==
+                oldSelf.spec.?policy.?distribution.?targets.orValue(0)"
+              message: "spec.policy.distribution.targets is immutable: copy the data into a new volume"
+              fieldPath: .spec.policy.distribution.targets
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.volumeId)) || (has(self.spec) &&
+                has(self.spec.mode) ? self.spec.mode : 'Mutable') == (has(oldSelf.spec) &&
+                has(oldSelf.spec.mode) ? oldSelf.spec.mode : 'Mutable')"
+              message: "spec.mode is immutable: copy the data into a new volume"
+              fieldPath: .spec.mode
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.volumeId)) || (has(self.spec) &&
+                has(self.spec.volumeId) ? self.spec.volumeId : '') == (has(oldSelf.spec) &&
+                has(oldSelf.spec.volumeId) ? oldSelf.spec.volumeId : '')"
+              message: "spec.volumeId is immutable: make another RawstorVolume for the other volume"
+              fieldPath: .spec.volumeId
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.volumeId)) || (has(self.spec) &&
+                has(self.spec.policy) && has(self.spec.policy.chunkSize) ?
+                self.spec.policy.chunkSize : 'Whole') == (has(oldSelf.spec) &&
+                has(oldSelf.spec.policy) && has(oldSelf.spec.policy.chunkSize) ?
+                oldSelf.spec.policy.chunkSize : 'Whole')"
+              message: "spec.policy.chunkSize is immutable: copy the data into a new volume"
+              fieldPath: .spec.policy.chunkSize
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.volumeId)) || (has(self.spec) &&
+                has(self.spec.policy) && has(self.spec.policy.checksum) ? self.spec.policy.checksum
+                : 'Xxh3') == (has(oldSelf.spec) && has(oldSelf.spec.policy) &&
+                has(oldSelf.spec.policy.checksum) ? oldSelf.spec.policy.checksum : 'Xxh3')"
+              message: "spec.policy.checksum is immutable: copy the data into a new volume"
+              fieldPath: .spec.policy.checksum
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.volumeId)) || (has(self.spec) &&
+                has(self.spec.policy) && has(self.spec.policy.compression) ?
+                self.spec.policy.compression : 'None') == (has(oldSelf.spec) &&
+                has(oldSelf.spec.policy) && has(oldSelf.spec.policy.compression) ?
+                oldSelf.spec.policy.compression : 'None')"
+              message: "spec.policy.compression is immutable: copy the data into a new volume"
+              fieldPath: .spec.policy.compression
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.volumeId)) || (has(self.spec) &&
+                has(self.spec.policy) && has(self.spec.policy.encryption) &&
+                has(self.spec.policy.encryption.secretRef) &&
+                has(self.spec.policy.encryption.secretRef.name) ?
+                self.spec.policy.encryption.secretRef.name : '') == (has(oldSelf.spec) &&
+                has(oldSelf.spec.policy) && has(oldSelf.spec.policy.encryption) &&
+                has(oldSelf.spec.policy.encryption.secretRef) &&
+                has(oldSelf.spec.policy.encryption.secretRef.name) ?
+                oldSelf.spec.policy.encryption.secretRef.name : '')"
+              message: "spec.policy.encryption.secretRef.name is immutable: copy the data into a new volume"
+              fieldPath: .spec.policy.encryption.secretRef.name
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.volumeId)) || (has(self.spec) &&
+                has(self.spec.policy) && has(self.spec.policy.encryption) &&
+                has(self.spec.policy.encryption.secretRef) &&
+                has(self.spec.policy.encryption.secretRef.key) ?
+                self.spec.policy.encryption.secretRef.key : 'key') == (has(oldSelf.spec) &&
+                has(oldSelf.spec.policy) && has(oldSelf.spec.policy.encryption) &&
+                has(oldSelf.spec.policy.encryption.secretRef) &&
+                has(oldSelf.spec.policy.encryption.secretRef.key) ?
+                oldSelf.spec.policy.encryption.secretRef.key : 'key')"
+              message: "spec.policy.encryption.secretRef.key is immutable: copy the data into a new volume"
+              fieldPath: .spec.policy.encryption.secretRef.key
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.volumeId)) || (has(self.spec) &&
+                has(self.spec.source) && has(self.spec.source.volume) ? self.spec.source.volume :
+                '') == (has(oldSelf.spec) && has(oldSelf.spec.source) &&
+                has(oldSelf.spec.source.volume) ? oldSelf.spec.source.volume : '')"
+              message: "spec.source.volume is immutable: it is read once, when the volume is made"
+              fieldPath: .spec.source.volume
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.volumeId)) || (has(self.spec) &&
+                has(self.spec.source) && has(self.spec.source.snapshotId) ?
+                self.spec.source.snapshotId : '') == (has(oldSelf.spec) && has(oldSelf.spec.source)
+                && has(oldSelf.spec.source.snapshotId) ? oldSelf.spec.source.snapshotId : '')"
+              message: "spec.source.snapshotId is immutable: it is read once, when the volume is made"
+              fieldPath: .spec.source.snapshotId
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.sizeBytes)) ||
+                (quantity(string(self.spec.size)).add(4096).sub(oldSelf.status.sizeBytes)
+                .isGreaterThan(quantity('0'))) ||
+                quantity(string(self.spec.size)).compareTo(quantity(string(oldSelf.spec.size))) >=
+                0"
+              message: "spec.size cannot shrink: keep at least status.size, or copy the data into a smaller
+                volume"
+              fieldPath: .spec.size
       subresources:
         status: {}
       additionalPrinterColumns:

@@ -159,7 +159,7 @@ spec:
                   pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                   maxLength: 32
                 store:
-                  description: Name of the S3Store. Immutable.
+                  description: Name of the S3Store. Immutable once status.id is set.
                   type: string
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1
@@ -175,10 +175,6 @@ spec:
                     - Suspended
               required:
                 - store
-              x-kubernetes-validations:
-                - rule: self.store == oldSelf.store
-                  message: "store is immutable: copy the objects into a bucket of the other store"
-                  fieldPath: .store
             status:
               description: "Observed state. Conditions: Ready, Redundant."
               type: object
@@ -330,6 +326,10 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    size:
+                      description: That sum, rounded down, such as 1.5Gi.
+                      type: string
+                      maxLength: 16
                   required:
                     - bytes
                     - objects
@@ -356,6 +356,10 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    size:
+                      description: That sum, rounded down, such as 1.5Gi.
+                      type: string
+                      maxLength: 16
                   required:
                     - bytes
                     - objects
@@ -372,6 +376,9 @@ spec:
               message: "metadata.name: the name of a bucket has 3 to 63 characters"
             - rule: "!self.metadata.name.matches('^[0-9]+([.][0-9]+){3}$')"
               message: "metadata.name: the name of a bucket must not look like an IP address"
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.id)) || self.spec.store == oldSelf.spec.store"
+              message: "spec.store is immutable: copy the objects into a bucket of the other store"
+              fieldPath: .spec.store
       subresources:
         status: {}
       additionalPrinterColumns:
@@ -387,9 +394,9 @@ spec:
         - name: Objects
           type: integer
           jsonPath: .status.usage.objects
-        - name: Bytes
-          type: integer
-          jsonPath: .status.usage.bytes
+        - name: Size
+          type: string
+          jsonPath: .status.usage.size
         - name: Scanned
           type: date
           jsonPath: .status.lastScanAt

@@ -789,6 +789,10 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    size:
+                      description: That sum, rounded down, such as 1.5Gi.
+                      type: string
+                      maxLength: 16
                   required:
                     - bytes
                     - objects
@@ -827,10 +831,10 @@ spec:
           type: integer
           priority: 1
           jsonPath: .status.usage.objects
-        - name: Bytes
-          type: integer
+        - name: Size
+          type: string
           priority: 1
-          jsonPath: .status.usage.bytes
+          jsonPath: .status.usage.size
         - name: Endpoint
           type: string
           priority: 1

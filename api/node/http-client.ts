@@ -16,7 +16,7 @@ export interface HttpOptions extends RequestOptions {
   readonly proxyEnv?: NodeJS.ProcessEnv | undefined;
   /** Fails the request with this message if its connection is silent for so long. */
   readonly silence?: { readonly ms: number; readonly message: string };
-  /** The time for connecting and the TLS handshake. It needs a new connection: `agent: false`. */
+  /** The time for connecting and any TLS handshake. It needs a new connection: `agent: false`. */
   readonly handshakeMs?: number;
 }
 
@@ -66,7 +66,8 @@ export function sendRequest(
     if (handshakeMs !== undefined) {
       const giveUp = (): unknown => request.destroy(new HandshakeTimeout("no connection"));
       const timer = setTimeout(giveUp, handshakeMs);
-      request.on("socket", (socket) => socket.once("secureConnect", () => clearTimeout(timer)));
+      const event = isTls ? "secureConnect" : "connect";
+      request.on("socket", (socket) => socket.once(event, () => clearTimeout(timer)));
       request.on("close", () => clearTimeout(timer));
     }
     // Node sets no length for DELETE, and a server then ignores the body.

@@ -20,11 +20,12 @@ import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
 import { deletionsWaitingFor, isNeeded, lastCopyOf, volumesOn } from "./dependents.ts";
 import { NO_FORMAT_OPTION } from "./plan/device.ts";
+import { diskOf, type Built } from "./plan/location.ts";
 import type { Observed, TargetDefaults, TargetPod } from "./plan/plan.ts";
 import { TEMPLATE_ANNOTATION } from "./plan/plan.ts";
 import { parseRecord } from "./plan/record.ts";
 import type { TargetPort } from "./port.ts";
-import { podSelector, targetNames } from "./render.ts";
+import { COMPONENT, podSelector, targetNames } from "./render.ts";
 import { snapshotsOn } from "./snapshots.ts";
 
 /** The controller's own kind. */
@@ -62,6 +63,8 @@ export async function observe(
   return {
     target,
     claim: claimState(claim),
+    built: builtOf(claim, volume, live, names.volume),
+    ...(pod?.refusal === "WrongDisk" ? diskOwnerOf(target, reader, namespace) : {}),
     ...(claim === undefined ? {} : { claimUid: claim.metadata.uid }),
     ...(volumeHostname === undefined ? {} : { volumeHostname }),
     ...(volume?.spec?.mountOptions?.includes(NO_FORMAT_OPTION) === true
@@ -85,13 +88,52 @@ export async function observe(
   };
 }
 
-/** Asks for the kubelet's Events only while the pod of a device has no sandbox. */
+function builtOf(
+  claim: Live<PersistentVolumeClaim> | undefined,
+  volume: Live<PersistentVolume> | undefined,
+  pod: Live<Pod> | undefined,
+  localName: string,
+): Built {
+  const made = [claim, volume].flatMap((one) => one?.metadata ?? []);
+  const disks = made.flatMap(({ annotations }) => annotations?.[ANNOTATIONS.disk] ?? []);
+  const isGoing =
+    made.some(({ deletionTimestamp }) => deletionTimestamp !== undefined) ||
+    (claim === undefined && pod !== undefined);
+  const { storageClassName: className, volumeName = "", resources } = claim?.spec ?? {};
+  if (claim === undefined || volumeName === localName) return { disks, isGoing };
+  const { namespace = "", name, resourceVersion } = claim.metadata;
+  const size = String(resources?.requests?.["storage"] ?? 0);
+  const isBound = volumeName !== "";
+  return {
+    disks,
+    isGoing,
+    classClaim: { namespace, name, resourceVersion, isBound, className, size },
+  };
+}
+
+/** The record of a target outlives it, so it names the owner of a disk after a renaming too. */
+function diskOwnerOf(
+  { metadata, spec }: Live<OstTarget>,
+  reader: Reader,
+  namespace: string,
+): Pick<Observed, "diskOwner"> {
+  const diskOwner = reader
+    .list(KINDS.ConfigMap, { namespace, labels: { [LABELS.component]: COMPONENT } })
+    .filter((one) => one.metadata.annotations?.[ANNOTATIONS.disk] === diskOf(spec))
+    .filter(({ data }) => "incarnation" in parseRecord(data))
+    .map((one) => one.metadata.name.replace(/-identity$/, ""))
+    .find((name) => name !== metadata.name);
+  return diskOwner === undefined || spec.volumeClaimTemplate !== undefined ? {} : { diskOwner };
+}
+
+/** Asks for the kubelet's Events only while the pod of a folder or device has no sandbox. */
 async function mountingOf(
   target: Live<OstTarget> | undefined,
   pod: Live<Pod> | undefined,
   port: TargetPort,
 ): Promise<Pick<TargetPod, "mounting">> {
-  if (target?.spec.device === undefined || pod === undefined) return {};
+  if (target === undefined || pod === undefined) return {};
+  if (target.spec.volumeClaimTemplate !== undefined) return {};
   const waiting = pod.status?.containerStatuses?.[0]?.state?.waiting;
   const isStarted = waiting?.reason !== "ContainerCreating";
   if (isStarted || isTrue(pod, "PodReadyToStartContainers")) return {};

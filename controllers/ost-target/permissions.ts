@@ -23,7 +23,7 @@ export function permissions(namespace: string): readonly {
       resources: ["events"],
       verbs: ["list"],
       namespaces: [namespace],
-      reason: "only Events say why the kubelet does not mount a device",
+      reason: "only Events say why the kubelet does not mount a device or folder",
     },
   ];
 }

@@ -1,6 +1,13 @@
 // The OstTarget controller's port: the status that the targets' programs report, and the calls that
 // are not server-side applies.
-import type { CloseDisk, OpenDisk, OstSeen, ProtectPod, RestartPod } from "./plan/plan.ts";
+import type {
+  CloseDisk,
+  DropClaim,
+  OpenDisk,
+  OstSeen,
+  ProtectPod,
+  RestartPod,
+} from "./plan/plan.ts";
 
 /** Calls to the programs and pods of targets. The operator implements them. */
 export interface TargetPort {
@@ -24,6 +31,8 @@ export interface TargetPort {
    * Deletes the pod with this uid. If the pod remains, a later pass requests the deletion again.
    */
   restartPod(pod: Omit<RestartPod, "kind">): Promise<void>;
+  /** Deletes the claim. Rejects if it has changed. */
+  dropClaim(claim: DropClaim): Promise<void>;
   /** Sets the labels that the disruption budgets select by. A pod that is gone is no failure. */
   protectPod(pod: ProtectPod): Promise<void>;
   /**

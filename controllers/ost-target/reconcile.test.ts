@@ -75,6 +75,11 @@ class FakePort implements TargetPort {
     this.#wake?.(KEY.name);
   }
 
+  dropClaim({ namespace, name }: { namespace: string; name: string }): Promise<void> {
+    world.server.userDelete(KINDS.PersistentVolumeClaim, { namespace, name });
+    return Promise.resolve();
+  }
+
   restarted(pod: { uid: string }): boolean {
     return this.restarts.some((call) => call.uid === pod.uid);
   }
@@ -305,7 +310,7 @@ it("a target shows the snapshots of its current copies, also of deleted volumes"
   }
   await world.settled();
   const { status } = world.server.read(defineKind<OstTarget>(OST_TARGET), KEY) ?? {};
-  expect(status?.snapshots).toEqual({ count: 2, orphans: 1, usedBytes: 8192 });
+  expect(status?.snapshots).toEqual({ count: 2, orphans: 1, usedBytes: 8192, used: "8Ki" });
 });
 
 describe("a target on a lost node", () => {
@@ -599,4 +604,101 @@ describe("a device", () => {
     expect(conditionOf("Stalled")).toMatchObject({ reason: "DeviceNotMounted", message });
     expect(conditionOf("Vacated")?.status).toBe("True");
   });
+});
+
+describe("a typo in the disk", () => {
+  const volumeKey = { namespace: "", name: names.volume };
+  const volume = () => world.server.read(KINDS.PersistentVolume, volumeKey);
+  const claim = () => world.server.read(KINDS.PersistentVolumeClaim, inSystem(names.claim));
+  const other = "/var/lib/rawstor/disks/other";
+
+  async function claimOf(storageClassName: string, size = "1Gi"): Promise<void> {
+    const spec = { nodeName: "node-1", volumeClaimTemplate: { storageClassName, size } };
+    world.server.userApply(OST_TARGET, { ...targetWith(), spec } as KubeObject);
+    await world.settled();
+  }
+
+  it("is named if the folder does not exist, and the next commit gets a new volume", async () => {
+    world.server.userApply(OST_TARGET, targetWith({ path: other }));
+    await world.settled();
+    runPod();
+    const podKey = inSystem(`${names.statefulSet}-0`);
+    const containerStatuses = [
+      { name: "ost", state: { waiting: { reason: "ContainerCreating" } } },
+    ];
+    const status = { conditions: [], containerStatuses };
+    world.server.userPatch(KINDS.Pod, podKey, { status }, "status", "kubelet");
+    world.port.mountFailure = () => Promise.resolve(`path "${other}" does not exist`);
+    await world.settled();
+    expect(conditionOf("Stalled")?.message).toContain("does not exist");
+    expect(target().status?.incarnation).toBeUndefined();
+
+    const before = volume()?.metadata.uid;
+    world.server.userApply(OST_TARGET, targetWith());
+    await world.settled();
+    expect([volume(), statefulSet()]).toEqual([undefined, undefined]);
+    world.server.userDelete(KINDS.Pod, podKey);
+    await world.settled();
+    expect(volume()?.spec?.local?.path).toBe(folder.spec.path);
+    expect(volume()?.metadata.uid).not.toBe(before);
+  });
+
+  it("replaces a claim until it is bound, and is refused afterwards", async () => {
+    const uids = new Set<string | undefined>();
+    for (const [name, size] of [
+      ["fats", "1Ti"],
+      ["fast", "1Ti"],
+      ["fast", "1Gi"],
+    ] as const) {
+      await claimOf(name, size);
+      uids.add(claim()?.metadata.uid);
+    }
+    expect([uids.size, uids.has(undefined)]).toEqual([3, false]);
+    const spec = { volumeName: "pv-1" };
+    world.server.userPatch(KINDS.PersistentVolumeClaim, inSystem(names.claim), { spec });
+    await claimOf("slow");
+    expect(claim()?.spec).toMatchObject({ storageClassName: "fast", ...spec });
+    expect(conditionOf("Stalled")?.message).toContain("a claim of StorageClass fast");
+  });
+
+  it("is refused once the disk is on record, and leaves the spec open to be set back", async () => {
+    await becomeReady();
+    const before = volume();
+    world.server.userApply(OST_TARGET, targetWith({ path: other }));
+    await world.settled();
+    expect(conditionOf("Stalled")?.message).toContain(`its disk is ${folder.spec.path ?? ""}`);
+    expect([volume(), target().status?.incarnation]).toEqual([before, undefined]);
+  });
+});
+
+it("a renamed target names the former owner of its disk", async () => {
+  await becomeReady();
+  const { server, settled, port } = world;
+  port.say(undefined);
+  server.userApply(OST_TARGET, { ...targetWith(), metadata: { name: "renamed" } });
+  await settled();
+  const { statefulSet: name } = targetNames("renamed");
+  const template = server.read<StatefulSet>(KINDS.StatefulSet, inSystem(name))?.spec?.template;
+  const key = inSystem(`${name}-0`);
+  const metadata = { ...template?.metadata, ...key };
+  server.userApply(KINDS.Pod, { apiVersion: "v1", kind: "Pod", ...template, metadata });
+  const state = { terminated: { exitCode: ostExitCodes.WrongDisk } };
+  server.userPatch(KINDS.Pod, key, { status: { containerStatuses: [{ state }] } }, "status");
+  await settled();
+  const { status } = server.read(TARGETS, { namespace: "", name: "renamed" }) ?? {};
+  expect(status?.conditions?.[0]?.message).toContain("belongs to OstTarget disk-a");
+});
+
+it("a target keeps autoscalers from its node, and warns that Karpenter's nodes expire", async () => {
+  await becomeReady();
+  expect(statefulSet()?.spec?.template.metadata?.annotations).toMatchObject({
+    "karpenter.sh/do-not-disrupt": "true",
+    "cluster-autoscaler.kubernetes.io/safe-to-evict": "false",
+  });
+  expect(conditionOf("NodeMayExpire")).toBeUndefined();
+  const metadata = { labels: { "karpenter.sh/nodepool": "default" } };
+  world.server.userPatch(KINDS.Node, { namespace: "", name: "node-1" }, { metadata });
+  await world.settled();
+  expect(conditionOf("NodeMayExpire")?.message).toMatch(/expireAfter: Never.*NodePool default/);
+  expect(conditionOf("Ready")?.status).toBe("True");
 });

@@ -108,6 +108,7 @@ async function act(list: readonly TargetCall[], port: TargetPort): Promise<void>
   for (const call of list) {
     if (call.kind === "restart-pod") await port.restartPod(call);
     else if (call.kind === "protect-pod") await port.protectPod(call);
+    else if (call.kind === "drop-claim") await port.dropClaim(call);
     else await port.turnDisk(call);
   }
 }

@@ -11,6 +11,7 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 
 import { ANY_HOST, utf8Encode } from "#api/base/index.ts";
 import {
+  ANNOTATIONS,
   HOSTNAME_LABEL,
   childName,
   LABELS,
@@ -44,6 +45,7 @@ import {
 } from "#controllers/objects/index.ts";
 
 import { mountOptionsOf } from "./plan/device.ts";
+import { diskOf } from "./plan/location.ts";
 import type { Observed, TargetDefaults, TargetPlan } from "./plan/plan.ts";
 import { TEMPLATE_ANNOTATION } from "./plan/plan.ts";
 import { encodeRecord } from "./plan/record.ts";
@@ -67,6 +69,19 @@ export type RenderedTarget =
 export const COMPONENT = "ost";
 /** The nominal size of a local volume. The real limits are its file system and `spec.capacity`. */
 const NOMINAL_SIZE = "1Ti";
+/**
+ * Keeps autoscalers from removing the node, and the disk with it. Karpenter takes the pod for
+ * movable, and consults no disruption budget for a pod that tolerates its taint.
+ */
+const NODE_PROTECTION = {
+  "cluster-autoscaler.kubernetes.io/safe-to-evict": "false",
+  "karpenter.sh/do-not-disrupt": "true",
+} as const;
+const VOLUME_MOUNTS = [
+  { name: "data", mountPath: ostDataDir },
+  { name: "key", mountPath: ostKeyDir, readOnly: true },
+  { name: "tls", mountPath: ostTls.folder, readOnly: true },
+];
 const CONTAINER_PORTS = [
   { name: "rawstor", containerPort: ostPorts.protocol },
   { name: "health", containerPort: ostPorts.health },
@@ -148,6 +163,7 @@ function renderChildren(
   const identity = configMap({
     ...base,
     name: context.names.identity,
+    annotations: diskAnnotation(observed),
     data: encodeRecord(plan.record),
   });
   const recorded: TargetChild = {
@@ -194,10 +210,11 @@ function renderMedium(context: Context): readonly TargetChild[] {
   const size = medium?.kind === "claim" ? canonicalQuantity(medium.size) : NOMINAL_SIZE;
   const storageClassName = medium?.kind === "claim" ? medium.storageClassName : "";
   const local = localSource(observed);
+  const annotations = diskAnnotation(observed);
   const claim: Rendered<PersistentVolumeClaim> = {
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
-    metadata: { name: names.claim, namespace: defaults.namespace, labels },
+    metadata: { name: names.claim, namespace: defaults.namespace, labels, annotations },
     spec: {
       accessModes: ["ReadWriteOnce"],
       resources: { requests: { storage: size } },
@@ -210,7 +227,7 @@ function renderMedium(context: Context): readonly TargetChild[] {
   const volume: Rendered<PersistentVolume> = {
     apiVersion: "v1",
     kind: "PersistentVolume",
-    metadata: { name: names.volume, labels },
+    metadata: { name: names.volume, labels, annotations },
     spec: {
       accessModes: ["ReadWriteOnce"],
       capacity: { storage: size },
@@ -250,6 +267,10 @@ function renderMedium(context: Context): readonly TargetChild[] {
     { object: volume, ownership: "Label" },
     { object: claim, ownership: "Label" },
   ];
+}
+
+function diskAnnotation({ target }: Observed): Readonly<Record<string, string>> {
+  return { [ANNOTATIONS.disk]: diskOf(target.spec) };
 }
 
 /** The folder or device of the target's local PersistentVolume; undefined if it has a claim. */
@@ -304,11 +325,7 @@ function renderStatefulSet(context: Context): Rendered {
           ),
           ports: CONTAINER_PORTS,
           resources: resources(spec.resources),
-          volumeMounts: [
-            { name: "data", mountPath: ostDataDir },
-            { name: "key", mountPath: ostKeyDir, readOnly: true },
-            { name: "tls", mountPath: ostTls.folder, readOnly: true },
-          ],
+          volumeMounts: VOLUME_MOUNTS,
           livenessProbe: probe(
             { kind: "http", path: ostProbes.liveness.path, port: "health" },
             ostProbes.liveness,
@@ -328,7 +345,10 @@ function renderStatefulSet(context: Context): Rendered {
       ownsVolumes: spec.device === undefined || format === "IfBlank",
       volumes: podVolumes(names.claim, spec),
     });
-  const template = sha256Hex(utf8Encode(JSON.stringify(build("Never", {})))).slice(0, 16);
+  const template = sha256Hex(utf8Encode(JSON.stringify(build("Never", NODE_PROTECTION)))).slice(
+    0,
+    16,
+  );
   return statefulSet({
     name: names.statefulSet,
     namespace: defaults.namespace,
@@ -338,7 +358,7 @@ function renderStatefulSet(context: Context): Rendered {
     selector: podSelector(metadata.name),
     podManagementPolicy: "Parallel",
     updateStrategy: "OnDelete",
-    template: build(plan.format, { [TEMPLATE_ANNOTATION]: template }),
+    template: build(plan.format, { ...NODE_PROTECTION, [TEMPLATE_ANNOTATION]: template }),
   });
 }
 

@@ -2,6 +2,7 @@
 // have no RawstorVolume that could show them, so the targets do.
 import { RAWSTOR_MAP, type RawstorMap, type TargetSnapshots } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
+import { sizeText } from "#controllers/objects/index.ts";
 import { defineKind, type Reader, type Tally } from "#controllers/runtime/index.ts";
 
 const MAP = defineKind<RawstorMap>(RAWSTOR_MAP);
@@ -34,5 +35,6 @@ export function snapshotsOn(target: string, reader: Reader): TargetSnapshots | u
   const count = reader.sums(COUNTS).get(target);
   if (count === undefined) return undefined;
   const orphans = reader.sums(ORPHANS).get(target) ?? 0;
-  return { count, orphans, usedBytes: reader.sums(BYTES).get(target) ?? 0 };
+  const usedBytes = reader.sums(BYTES).get(target) ?? 0;
+  return { count, orphans, usedBytes, used: sizeText(usedBytes) };
 }

@@ -87,7 +87,15 @@ describe("a target that serves", () => {
     expect(fields).toEqual({
       incarnation: "33333333-3333-4333-8333-333333333333",
       address: "10.96.0.7:7777",
-      capacity: { totalBytes: 1000, usedBytes: 100, availableBytes: 900, diskFreeBytes: 950 },
+      capacity: {
+        totalBytes: 1000,
+        usedBytes: 100,
+        availableBytes: 900,
+        diskFreeBytes: 950,
+        total: "1000",
+        used: "100",
+        available: "900",
+      },
       objects: 1,
       lastErrors: [],
       topology: { rack: "r1", zone: "z1" },

@@ -4,7 +4,7 @@ import { HOSTNAME_LABEL, conditions, REASONS, type ConditionDraft } from "#api/m
 import type { OstTargetStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveTopology } from "#api/rawstor/v1alpha1/index.ts";
 import { ostPorts, type OstStatus } from "#api/workload/rawstor/ost.ts";
-import { present, warningsOf, type Warning } from "#controllers/objects/index.ts";
+import { present, sizeText, warningsOf, type Warning } from "#controllers/objects/index.ts";
 
 import { mountFailureText } from "./plan/device.ts";
 import { ACCEPT_DATA_LOSS, UNKNOWN } from "./plan/finalize.ts";
@@ -16,6 +16,8 @@ export type TargetFields = Omit<OstTargetStatus, "conditions" | "observedGenerat
 
 /** The maximum length of an error message in the status. See the schema of DiskError. */
 const MESSAGE_MAX = 512;
+
+const KARPENTER_POOL_LABEL = "karpenter.sh/nodepool";
 
 const REFUSAL_TEXT: Readonly<Record<string, string>> = {
   EmptyDisk: "the disk is blank but this target was registered before: bring its disk back",
@@ -31,7 +33,8 @@ function diskHealthy(observed: Observed, plan: TargetPlan): ConditionDraft {
   const type = conditions.DISK_HEALTHY;
   const { refusal, mounting } = observed.pod ?? {};
   if (mounting?.failure !== undefined) {
-    const text = mountFailureText(observed.target.spec.device ?? "", mounting.failure);
+    const { device, path } = observed.target.spec;
+    const text = mountFailureText(device ?? path ?? "", mounting.failure);
     const message = cutText(text, 2 * MESSAGE_MAX);
     return { type, status: "False", reason: REASONS.DeviceNotMounted, message };
   }
@@ -40,7 +43,12 @@ function diskHealthy(observed: Observed, plan: TargetPlan): ConditionDraft {
     return { type, status: "Unknown", reason: REASONS.Formatting, message };
   }
   if (refusal !== undefined && observed.seen.kind !== "known") {
-    return { type, status: "False", reason: refusal, message: REFUSAL_TEXT[refusal] ?? refusal };
+    const { diskOwner } = observed;
+    const message =
+      diskOwner === undefined
+        ? (REFUSAL_TEXT[refusal] ?? refusal)
+        : `the disk belongs to OstTarget ${diskOwner}: use that name, or another disk`;
+    return { type, status: "False", reason: refusal, message };
   }
   if (plan.trouble !== undefined) return { type, status: "False", ...plan.trouble };
   const { seen } = observed;
@@ -96,8 +104,11 @@ function ready(observed: Observed, disk: ConditionDraft): ConditionDraft {
   return { type, status: "True", reason: REASONS.Available, message: "serving" };
 }
 
-function waitingText({ pod }: Observed): string {
+function waitingText({ pod, seen }: Observed): string {
   if (pod === undefined) return "its pod does not exist yet";
+  if (seen.kind === "unreachable" && seen.isHanging === true) {
+    return `pod ${pod.name} accepts connections but does not answer, so its disk probably hangs`;
+  }
   return `pod ${pod.name} ${pod.mounting === undefined ? "is not ready" : "has not started"}`;
 }
 
@@ -106,6 +117,18 @@ function diskFull({ seen }: Observed): readonly ConditionDraft[] {
   const message =
     "its file system is full, so writes to new blocks fail: remove other files from it, or grow it";
   return [{ type: conditions.DISK_FULL, status: "True", reason: REASONS.StorageFull, message }];
+}
+
+/** No annotation stops an expiry, and the operator may not read the NodePool. */
+function nodeMayExpire({ nodeLabels, target }: Observed): readonly ConditionDraft[] {
+  const pool = nodeLabels?.[KARPENTER_POOL_LABEL];
+  if (pool === undefined) return [];
+  const message =
+    `Karpenter deletes node ${target.spec.nodeName} and its local disks when the node expires, ` +
+    `unless it was made with expireAfter: Never; check NodePool ${pool}, or use another node`;
+  return [
+    { type: conditions.NODE_MAY_EXPIRE, status: "True", reason: REASONS.Autoscaled, message },
+  ];
 }
 
 function vacated(observed: Observed, { record }: TargetPlan): readonly ConditionDraft[] {
@@ -155,9 +178,11 @@ function fieldsOf(observed: Observed, { record }: TargetPlan): TargetFields {
   const status = observed.seen.kind === "known" ? observed.seen.status : undefined;
   const topology = present(effectiveTopology(observed.target.spec, observed.nodeLabels ?? {}));
   const { clusterIp } = observed;
+  // The incarnation fixes the spec, so a target that is added again on an unknown node omits it.
+  const isPlaced = observed.nodeLabels !== undefined || observed.claim !== "none";
   return present({
     address: clusterIp === undefined ? undefined : `${clusterIp}:${ostPorts.protocol}`,
-    incarnation: record.incarnation,
+    incarnation: isPlaced ? record.incarnation : undefined,
     capacity:
       status === undefined
         ? undefined
@@ -166,6 +191,9 @@ function fieldsOf(observed: Observed, { record }: TargetPlan): TargetFields {
             usedBytes: status.usedBytes,
             availableBytes: availableBytes(status),
             diskFreeBytes: status.availableBytes,
+            total: sizeText(status.capacityBytes),
+            used: sizeText(status.usedBytes),
+            available: sizeText(availableBytes(status)),
           },
     objects: status?.objects,
     volumeCopies: status?.volumeCopies,
@@ -232,7 +260,7 @@ export function computeStatus(
   readonly conditions: readonly ConditionDraft[];
   readonly events: readonly Warning[];
 } {
-  const full = diskFull(observed);
+  const warned = [...diskFull(observed), ...nodeMayExpire(observed)];
   const disk = diskHealthy(observed, plan);
   const summary = ready(observed, disk);
   // A bad disk, image or program needs an administrator. Any other problem may resolve by itself.
@@ -249,10 +277,10 @@ export function computeStatus(
       drained(observed),
       ...lastCopy(observed),
       ...vacated(observed, plan),
-      ...full,
+      ...warned,
       progress(summary, { isStuck, isOutdated }),
     ],
-    events: warningsOf(full, observed.target.status?.conditions),
+    events: warningsOf(warned, observed.target.status?.conditions),
   };
 }
 

@@ -176,6 +176,7 @@ function targetPort(): TargetPort {
     mountFailure: () => Promise.resolve(undefined),
     restarted: () => false,
     restartPod: () => Promise.reject(new Error(NOBODY)),
+    dropClaim: () => Promise.reject(new Error(NOBODY)),
     protectPod: () => Promise.reject(new Error(NOBODY)),
     turnDisk: () => Promise.reject(new Error(NOBODY)),
   };

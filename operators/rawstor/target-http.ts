@@ -13,6 +13,8 @@ import { mutualTlsOf } from "./mutual-tls.ts";
 
 /** The timeout of each request. */
 export const REQUEST_TIMEOUT_MS = 3_000;
+/** Expires first, so that the timeout of a request means that the node accepted its connection. */
+const CONNECT_TIMEOUT_MS = REQUEST_TIMEOUT_MS - 200;
 
 /** A target's program did not carry out an order. */
 export class OstOrderError extends PlatformError {
@@ -30,11 +32,15 @@ export interface TargetTls {
 /** Asks a program for its status; never rejects. */
 export async function askTarget(url: string): Promise<OstSeen> {
   try {
-    const { status, text } = await send(url);
+    const { status, text } = await send(url, { agent: false, handshakeMs: CONNECT_TIMEOUT_MS });
     if (status !== 200) return { kind: "unreachable", message: `${url}: HTTP ${status}` };
     return { kind: "known", status: JSON.parse(text) as OstStatus };
   } catch (cause) {
-    return { kind: "unreachable", message: `${url}: ${errorMessage(cause)}` };
+    const message = `${url}: ${errorMessage(cause)}`;
+    const isHanging = cause instanceof DOMException && cause.name === "TimeoutError";
+    return isHanging
+      ? { kind: "unreachable", message, isHanging }
+      : { kind: "unreachable", message };
   }
 }
 

@@ -3,6 +3,7 @@ import { ANNOTATIONS, FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 import type {
   CloseDisk,
+  DropClaim,
   OpenDisk,
   OstSeen,
   ProtectPod,
@@ -36,7 +37,7 @@ const RESTARTED_MS = 120_000;
 interface Polled {
   readonly url: string;
   seen: OstSeen;
-  /** The status that last woke the target; `toldAtMs` is the time of that wake. */
+  /** The status that last woke the target or that a pass read; `toldAtMs` is the last wake. */
   told: OstSeen;
   toldAtMs: number;
   stopped: boolean;
@@ -85,7 +86,10 @@ export class OperatorTargetPort implements TargetPort {
 
   seen(name: string, statusUrl: string | undefined): OstSeen | Promise<OstSeen> {
     const present = this.#polled.get(name);
-    if (present !== undefined && present.url === statusUrl) return present.seen;
+    if (present !== undefined && present.url === statusUrl) {
+      present.told = present.seen;
+      return present.seen;
+    }
     if (present !== undefined) stop(present);
     this.#polled.delete(name);
     if (statusUrl === undefined) return { kind: "absent" };
@@ -143,6 +147,14 @@ export class OperatorTargetPort implements TargetPort {
     if (outcome !== "going") return;
     this.#restarted.delete(pod.name);
     this.#restarted.set(pod.name, { uid: pod.uid, atMs: this.#world.clock.monotonicMs() });
+  }
+
+  async dropClaim({ namespace, name, resourceVersion }: DropClaim): Promise<void> {
+    await this.#client.delete(
+      KINDS.PersistentVolumeClaim,
+      { namespace, name },
+      { resourceVersion },
+    );
   }
 
   async protectPod(call: ProtectPod): Promise<void> {

@@ -133,7 +133,12 @@ describe("a blank disk", () => {
     const target = await until("one", "Ready", "True");
     expect(target.status?.["address"]).toMatch(/^\d+\.\d+\.\d+\.\d+:7777$/);
     const capacity = { totalBytes: 100 * MiB, usedBytes: 0, availableBytes: 100 * MiB };
-    expect(target.status?.["capacity"]).toEqual({ ...capacity, diskFreeBytes: expect.any(Number) });
+    const texts = { total: "100Mi", used: "0", available: "100Mi" };
+    expect(target.status?.["capacity"]).toEqual({
+      ...capacity,
+      ...texts,
+      diskFreeBytes: expect.any(Number),
+    });
     expect(target.status?.["objects"]).toBe(0);
     expect(condition(target, "DiskHealthy")).toMatchObject({ status: "True" });
     expect(condition(target, "Registered")).toMatchObject({ status: "True" });
@@ -184,7 +189,7 @@ describe("a blank disk", () => {
       expect.arrayContaining(["NAME", "NODE", "READY", "REASON", "TOTAL", "USED"]),
     );
     expect(lines.find((line) => line.includes("/one ") || line.startsWith("one "))).toMatch(
-      /node-1\s+True\s+Available\s+104857600/,
+      /node-1\s+True\s+Available\s+100Mi/,
     );
   });
 });

@@ -28,13 +28,13 @@ import type {
  *   {name: "Node", type: "string", jsonPath: ".spec.nodeName"},
  *   {name: "Ready", condition: "Ready"},
  *   {name: "Reason", condition: "Ready", field: "reason"},
- *   {name: "Total", type: "integer", jsonPath: ".status.capacity.totalBytes"},
- *   {name: "Used", type: "integer", jsonPath: ".status.capacity.usedBytes"},
- *   {name: "Free", type: "integer", jsonPath: ".status.capacity.availableBytes"},
+ *   {name: "Total", type: "string", jsonPath: ".status.capacity.total"},
+ *   {name: "Used", type: "string", jsonPath: ".status.capacity.used"},
+ *   {name: "Free", type: "string", jsonPath: ".status.capacity.available"},
  *   {name: "Maintenance", type: "string", jsonPath: ".spec.maintenance"},
  *   {name: "Snapshots", type: "integer", jsonPath: ".status.snapshots.count"},
  *   {name: "Orphans", type: "integer", jsonPath: ".status.snapshots.orphans"},
- *   {name: "Snapshot-Bytes", type: "integer", jsonPath: ".status.snapshots.usedBytes"},
+ *   {name: "Snapshot-Space", type: "string", jsonPath: ".status.snapshots.used"},
  *   {name: "Address", type: "string", jsonPath: ".status.address", priority: 1},
  *   {name: "Objects", type: "integer", jsonPath: ".status.objects", priority: 1},
  *   {name: "Disk", condition: "DiskHealthy", priority: 1},
@@ -43,6 +43,30 @@ import type {
  *   {name: "Age", type: "date", jsonPath: ".metadata.creationTimestamp"}
  * ]
  * @selectable [".spec.nodeName"]
+ * @immutable [
+ *   {
+ *     field: "spec.nodeName", once: "status.incarnation",
+ *     mend: "drain this target and make another on that node",
+ *   },
+ *   {
+ *     field: "spec.path", default: "", once: "status.incarnation",
+ *     mend: "drain this target and make another",
+ *   },
+ *   {
+ *     field: "spec.device", default: "", once: "status.incarnation",
+ *     mend: "drain this target and make another",
+ *   },
+ *   {
+ *     field: "spec.volumeClaimTemplate.storageClassName", default: "", once: "status.incarnation",
+ *     mend: "drain this target and make another",
+ *   },
+ * ]
+ * @growonly [
+ *   {
+ *     field: "spec.volumeClaimTemplate.size", default: "0", once: "status.incarnation",
+ *     mend: "claims only grow",
+ *   },
+ * ]
  */
 export interface OstTarget extends KubeResource<OstTargetSpec, OstTargetStatus> {
   readonly apiVersion: "rawstor.io/v1alpha1";
@@ -50,34 +74,21 @@ export interface OstTarget extends KubeResource<OstTargetSpec, OstTargetStatus> 
 }
 
 /**
- * Node, disk, usable capacity and maintenance state of a target.
+ * Node, disk, usable capacity and maintenance state of a target. An immutable field may change
+ * until status.incarnation is set.
  *
- * @immutable [
- *   {field: "nodeName", mend: "drain this target and make another on that node"},
- *   {field: "path", default: "", mend: "drain this target and make another"},
- *   {field: "device", default: "", mend: "drain this target and make another"},
- *   {
- *     field: "volumeClaimTemplate.storageClassName",
- *     default: "",
- *     mend: "drain this target and make another",
- *   },
- * ]
  * @x-kubernetes-validations [
  *   {
  *     rule: "[has(self.path), has(self.device), has(self.volumeClaimTemplate)].exists_one(x, x)",
  *     message: "set exactly one of path, device, volumeClaimTemplate",
  *   },
+ * ]
+ * @check [
  *   {
- *     rule: "has(self.volumeClaimTemplate) == has(oldSelf.volumeClaimTemplate)",
- *     message: "volumeClaimTemplate is immutable: drain this target and make another",
- *     fieldPath: ".volumeClaimTemplate",
- *   },
- *   {
- *     rule: "!has(self.volumeClaimTemplate) || !has(oldSelf.volumeClaimTemplate) || \
- *       quantity(string(self.volumeClaimTemplate.size)).compareTo(\
- *       quantity(string(oldSelf.volumeClaimTemplate.size))) >= 0",
- *     message: "volumeClaimTemplate.size cannot shrink: claims only grow",
- *     fieldPath: ".volumeClaimTemplate.size",
+ *     each: ["capacity", "volumeClaimTemplate.size"],
+ *     rule: "!string({'q': it}.q).endsWith('m') || !quantity(string({'q': it}.q)).isLessThan(\
+ *       quantity('1Mi'))",
+ *     message: "m means thousandths of a byte; use a unit such as Mi",
  *   },
  * ]
  */
@@ -188,7 +199,8 @@ export interface TargetTopology {
 }
 
 /**
- * Observed state. Conditions: Ready, DiskHealthy, Registered, Drained, LastCopy, Vacated, DiskFull.
+ * Observed state. Conditions: Ready, DiskHealthy, Registered, Drained, LastCopy, Vacated, DiskFull,
+ * NodeMayExpire.
  */
 export interface OstTargetStatus extends StatusBase {
   /** The snapshots of its current copies, if there are any. */
@@ -272,6 +284,24 @@ export interface TargetCapacity {
   readonly availableBytes: Int64;
   /** Bytes that the file system has left, including those promised to objects. */
   readonly diskFreeBytes?: Int64;
+  /**
+   * totalBytes, rounded down, such as 1.5Gi.
+   *
+   * @maxLength 16
+   */
+  readonly total?: string;
+  /**
+   * usedBytes, rounded down, such as 1.5Gi.
+   *
+   * @maxLength 16
+   */
+  readonly used?: string;
+  /**
+   * availableBytes, rounded down, such as 1.5Gi.
+   *
+   * @maxLength 16
+   */
+  readonly available?: string;
 }
 
 /** An error of a disk. */
@@ -302,4 +332,10 @@ export interface TargetSnapshots {
   readonly orphans: Int64;
   /** Bytes that all of them take. */
   readonly usedBytes: Int64;
+  /**
+   * usedBytes, rounded down, such as 1.5Gi.
+   *
+   * @maxLength 16
+   */
+  readonly used?: string;
 }

@@ -48,6 +48,62 @@ import type { CopyState, SnapshotState } from "./rawstor-map.ts";
  *   {name: "Message", condition: "Ready", field: "message", priority: 1},
  *   {name: "Age", type: "date", jsonPath: ".metadata.creationTimestamp"}
  * ]
+ * @growonly [
+ *   {
+ *     field: "spec.size", once: "status.sizeBytes",
+ *     unless: "quantity(string(self.spec.size)).add(4096).sub(oldSelf.status.sizeBytes) \
+ *       .isGreaterThan(quantity('0'))",
+ *     mend: "keep at least status.size, or copy the data into a smaller volume",
+ *   },
+ * ]
+ * @immutable [
+ *   {
+ *     field: "spec.mode", default: "Mutable", once: "status.volumeId",
+ *     mend: "copy the data into a new volume",
+ *   },
+ *   {
+ *     field: "spec.volumeId", default: "", once: "status.volumeId",
+ *     mend: "make another RawstorVolume for the other volume",
+ *   },
+ *   {
+ *     field: "spec.policy.chunkSize", default: "Whole", once: "status.volumeId",
+ *     mend: "copy the data into a new volume",
+ *   },
+ *   {
+ *     field: "spec.policy.checksum", default: "Xxh3", once: "status.volumeId",
+ *     mend: "copy the data into a new volume",
+ *   },
+ *   {
+ *     field: "spec.policy.compression", default: "None", once: "status.volumeId",
+ *     mend: "copy the data into a new volume",
+ *   },
+ *   {
+ *     field: "spec.policy.encryption.secretRef.name", default: "", once: "status.volumeId",
+ *     mend: "copy the data into a new volume",
+ *   },
+ *   {
+ *     field: "spec.policy.encryption.secretRef.key", default: "key", once: "status.volumeId",
+ *     mend: "copy the data into a new volume",
+ *   },
+ *   {
+ *     field: "spec.source.volume", default: "", once: "status.volumeId",
+ *     mend: "it is read once, when the volume is made",
+ *   },
+ *   {
+ *     field: "spec.source.snapshotId", default: "", once: "status.volumeId",
+ *     mend: "it is read once, when the volume is made",
+ *   },
+ * ]
+ * @x-kubernetes-validations [
+ *   {
+ *     rule: "!has(oldSelf.status) || !has(oldSelf.status.volumeId) || !has(self.spec.policy) || \
+ *       !has(self.spec.policy.chunkSize) || self.spec.policy.chunkSize == 'Whole' || \
+ *       self.spec.?policy.?distribution.?targets.orValue(0) == \
+ *       oldSelf.spec.?policy.?distribution.?targets.orValue(0)",
+ *     message: "spec.policy.distribution.targets is immutable: copy the data into a new volume",
+ *     fieldPath: ".spec.policy.distribution.targets",
+ *   },
+ * ]
  */
 export interface RawstorVolume extends KubeResource<RawstorVolumeSpec, RawstorVolumeStatus> {
   readonly apiVersion: "rawstor.io/v1alpha1";
@@ -55,28 +111,8 @@ export interface RawstorVolume extends KubeResource<RawstorVolumeSpec, RawstorVo
 }
 
 /**
- * Size, mode and policy of a volume.
+ * Size, mode and policy of a volume. An immutable field may change until status.volumeId is set.
  *
- * @growonly [{field: "size", mend: "copy the data into a smaller volume"}]
- * @immutable [
- *   {field: "mode", default: "Mutable", mend: "copy the data into a new volume"},
- *   {field: "volumeId", default: "", mend: "make another RawstorVolume for the other volume"},
- *   {field: "policy.chunkSize", default: "Whole", mend: "copy the data into a new volume"},
- *   {field: "policy.checksum", default: "Xxh3", mend: "copy the data into a new volume"},
- *   {field: "policy.compression", default: "None", mend: "copy the data into a new volume"},
- *   {
- *     field: "policy.encryption.secretRef.name",
- *     default: "",
- *     mend: "copy the data into a new volume",
- *   },
- *   {
- *     field: "policy.encryption.secretRef.key",
- *     default: "key",
- *     mend: "copy the data into a new volume",
- *   },
- *   {field: "source.volume", default: "", mend: "it is read once, when the volume is made"},
- *   {field: "source.snapshotId", default: "", mend: "it is read once, when the volume is made"}
- * ]
  * @x-kubernetes-validations [
  *   {
  *     rule: "!has(self.policy) || !has(self.policy.locality) || self.policy.locality == 'None' \
@@ -97,23 +133,22 @@ export interface RawstorVolume extends KubeResource<RawstorVolumeSpec, RawstorVo
  *     fieldPath: ".policy.redundancy.dataShards",
  *   },
  *   {
- *     rule: "!has(self.policy) || !has(self.policy.chunkSize) || self.policy.chunkSize == 'Whole' \
- *       || (has(self.policy.distribution) && has(self.policy.distribution.targets) ? \
- *       self.policy.distribution.targets : 0) == (has(oldSelf.policy) && \
- *       has(oldSelf.policy.distribution) && has(oldSelf.policy.distribution.targets) ? \
- *       oldSelf.policy.distribution.targets : 0)",
- *     message: "policy.distribution.targets is immutable: copy the data into a new volume",
- *     fieldPath: ".policy.distribution.targets",
- *   },
- *   {
  *     rule: "!(has(self.volumeId) && has(self.source))",
  *     message: "volumeId adopts a volume, source makes one: set at most one",
  *     fieldPath: ".source",
  *   },
  * ]
+ * @check [
+ *   {
+ *     each: ["size"],
+ *     rule: "!string({'q': it}.q).endsWith('m') || !quantity(string({'q': it}.q)).isLessThan(\
+ *       quantity('1Mi'))",
+ *     message: "m means thousandths of a byte; use a unit such as Mi",
+ *   },
+ * ]
  */
 export interface RawstorVolumeSpec {
-  /** Size of the volume; may grow. */
+  /** Size of the volume; may grow, and may be lowered as far as status.size. */
   readonly size: Quantity;
   /**
    * Mutable: for block devices. Immutable: one client, such as an S3 gateway, appends to it, and

@@ -29,7 +29,7 @@ import type { S3UsageStatus } from "./s3-store.ts";
  *   {name: "Ready", condition: "Ready"},
  *   {name: "Reason", condition: "Ready", field: "reason"},
  *   {name: "Objects", type: "integer", jsonPath: ".status.usage.objects"},
- *   {name: "Bytes", type: "integer", jsonPath: ".status.usage.bytes"},
+ *   {name: "Size", type: "string", jsonPath: ".status.usage.size"},
  *   {name: "Scanned", type: "date", jsonPath: ".status.lastScanAt"},
  *   {name: "Endpoint", type: "string", jsonPath: ".status.endpoint", priority: 1},
  *   {name: "Message", condition: "Ready", field: "message", priority: 1},
@@ -45,6 +45,12 @@ import type { S3UsageStatus } from "./s3-store.ts";
  *     message: "metadata.name: the name of a bucket must not look like an IP address",
  *   },
  * ]
+ * @immutable [
+ *   {
+ *     field: "spec.store", once: "status.id",
+ *     mend: "copy the objects into a bucket of the other store",
+ *   },
+ * ]
  */
 export interface S3Bucket extends KubeResource<S3BucketSpec, S3BucketStatus> {
   readonly apiVersion: "rawstor.io/v1alpha1";
@@ -53,11 +59,9 @@ export interface S3Bucket extends KubeResource<S3BucketSpec, S3BucketStatus> {
 
 /**
  * Store and settings of a bucket.
- *
- * @immutable [{field: "store", mend: "copy the objects into a bucket of the other store"}]
  */
 export interface S3BucketSpec {
-  /** Name of the S3Store. Immutable. */
+  /** Name of the S3Store. Immutable once status.id is set. */
   readonly store: DnsLabel;
   /**
    * Which web pages may call the bucket. The first matching rule applies. Default: none may.

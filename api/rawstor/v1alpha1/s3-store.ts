@@ -42,7 +42,7 @@ import type { EncryptionSecretRef, FailureDomain } from "./policy.ts";
  *   {name: "Recoverable", condition: "Recoverable"},
  *   {name: "Backup", condition: "BackedUp", field: "reason", priority: 1},
  *   {name: "Objects", type: "integer", jsonPath: ".status.usage.objects", priority: 1},
- *   {name: "Bytes", type: "integer", jsonPath: ".status.usage.bytes", priority: 1},
+ *   {name: "Size", type: "string", jsonPath: ".status.usage.size", priority: 1},
  *   {name: "Endpoint", type: "string", jsonPath: ".status.endpoint", priority: 1},
  *   {name: "Index-Survives", type: "string", jsonPath: ".status.indexSurvives"},
  *   {name: "Message", condition: "Ready", field: "message", priority: 1},
@@ -368,4 +368,10 @@ export interface S3UsageStatus {
   readonly objects: Int64;
   /** Sum of their sizes. */
   readonly bytes: Int64;
+  /**
+   * That sum, rounded down, such as 1.5Gi.
+   *
+   * @maxLength 16
+   */
+  readonly size?: string;
 }

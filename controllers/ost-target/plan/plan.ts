@@ -12,6 +12,14 @@ import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import type { OstTarget, OstTargetStatus } from "#api/rawstor/v1alpha1/index.ts";
 import type { OstRefusal, OstStatus } from "#api/workload/rawstor/ost.ts";
 
+import {
+  diskRefusal,
+  formerDiskOf,
+  needsRebuilding,
+  type Built,
+  type ClassClaim,
+} from "./location.ts";
+
 /** An OstTarget with the metadata that the API server sets. */
 export type ObservedTarget = OstTarget & {
   readonly metadata: {
@@ -41,7 +49,7 @@ export interface TargetPod {
   readonly vacatedPods?: string;
   /** The program's own reason for refusing the disk, until a later run is ready. */
   readonly refusal?: OstRefusal;
-  /** Set while a pod with a device waits to start. `failure` is the kubelet's mount error. */
+  /** Set while a pod with a local disk waits to start. `failure` is the kubelet's mount error. */
   readonly mounting?: { readonly failure?: string };
   /** Any other reason why the pod does not run, as the kubelet or the scheduler reports it. */
   readonly trouble?: {
@@ -64,7 +72,8 @@ export interface TargetRecord {
 /** The status that a target's program reports, or the reason why there is none. */
 export type OstSeen =
   | { readonly kind: "absent" }
-  | { readonly kind: "unreachable"; readonly message: string }
+  /** `isHanging`: the node accepted the connection, but the program did not answer in time. */
+  | { readonly kind: "unreachable"; readonly message: string; readonly isHanging?: true }
   | { readonly kind: "known"; readonly status: OstStatus };
 
 /** The state that one reconcile pass has observed. */
@@ -84,6 +93,10 @@ export interface Observed {
   readonly volumeHostname?: string;
   /** True if the PersistentVolume has the mount options that keep the kubelet from formatting. */
   readonly isVolumeProtected?: boolean;
+  /** What the claim and the volume were made for. */
+  readonly built?: Built;
+  /** While its disk is refused as another's: the target whose record names that disk. */
+  readonly diskOwner?: string;
   /** Names of the other targets that were set up and are not serving now. */
   readonly othersDown: readonly string[];
   /** Degraded volumes that would stop without this target, sorted. */
@@ -152,8 +165,13 @@ export interface OpenDisk {
   readonly holder: string;
 }
 
+/** A call that deletes a claim, unless it has changed, as by getting a volume. */
+export interface DropClaim extends Pick<ClassClaim, "namespace" | "name" | "resourceVersion"> {
+  readonly kind: "drop-claim";
+}
+
 /** A call that the controller makes besides server-side apply. */
-export type TargetCall = RestartPod | ProtectPod | CloseDisk | OpenDisk;
+export type TargetCall = RestartPod | ProtectPod | CloseDisk | OpenDisk | DropClaim;
 
 /** The decisions of one pass over a target. */
 export interface TargetPlan {
@@ -162,6 +180,8 @@ export interface TargetPlan {
   readonly format: "Never" | "IfBlank";
   /** False until the record is stored. No object that touches the disk is created before then. */
   readonly serve: boolean;
+  /** True while the children that were made for another disk are being deleted. */
+  readonly isRebuilding?: true;
   /** Set if the disk differs from the one in the record. */
   readonly trouble?: { readonly reason: string; readonly message: string };
 }
@@ -186,7 +206,19 @@ export function plan(observed: Observed, _now: Date, defaults: TargetDefaults): 
   const stored =
     observed.record === undefined || "malformed" in observed.record ? undefined : observed.record;
   const record = stored ?? fresh;
-  const { seen } = observed;
+  const { seen, built } = observed;
+  const { metadata, spec } = observed.target;
+  // Formatting is allowed only once the stored record shows the intent.
+  const intended = stored !== undefined && stored.incarnation === undefined;
+  if (intended && needsRebuilding(spec, built)) {
+    // The finding that a device is empty does not hold for the next one.
+    const blank = { target: record.target };
+    return { record: blank, format: "Never", serve: false, isRebuilding: true };
+  }
+  const former = formerDiskOf(spec, built);
+  if (former !== undefined) {
+    return { refusal: diskRefusal(former), record: fresh, format: "Never", serve: false };
+  }
   if (seen.kind === "known") {
     const message = otherDisk(seen.status, record, defaults);
     if (message !== undefined) {
@@ -196,9 +228,6 @@ export function plan(observed: Observed, _now: Date, defaults: TargetDefaults): 
     const { incarnation } = seen.status;
     return { record: { target: record.target, incarnation }, format: "Never", serve: true };
   }
-  // Formatting is allowed only once the stored record shows the intent.
-  const intended = stored !== undefined && stored.incarnation === undefined;
-  const { metadata, spec } = observed.target;
   if (intended && spec.device !== undefined && stored.blankFor !== metadata.uid) {
     const isBlank = observed.pod?.refusal === "EmptyDisk";
     const next = isBlank ? { ...record, blankFor: metadata.uid } : record;
@@ -256,7 +285,15 @@ export function calls(
   next: TargetPlan,
   template: string,
 ): readonly TargetCall[] {
+  if (next.isRebuilding === true) return drop(observed);
   return [...open(observed, next), ...protect(observed), ...restart(observed, next, template)];
+}
+
+/** The other children are pruned, but this claim never is. */
+function drop({ built, claim }: Observed): readonly TargetCall[] {
+  if (built?.classClaim === undefined || claim !== "kept") return [];
+  const { namespace, name, resourceVersion } = built.classClaim;
+  return [{ kind: "drop-claim", namespace, name, resourceVersion }];
 }
 
 function protect(observed: Observed): readonly TargetCall[] {

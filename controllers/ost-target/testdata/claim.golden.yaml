@@ -14,6 +14,8 @@ object:
       app.kubernetes.io/name: ost
       app.kubernetes.io/part-of: oaas-operator
       rawstor.io/target: disk-b
+    annotations:
+      rawstor.io/disk: a claim of StorageClass fast
 ownership: Label
 prune: Keep
 adopt: true
@@ -48,6 +50,8 @@ object:
       app.kubernetes.io/instance: disk-b
       app.kubernetes.io/part-of: oaas-operator
       app.kubernetes.io/managed-by: rawstor-operator
+    annotations:
+      rawstor.io/disk: a claim of StorageClass fast
   spec:
     accessModes:
       - ReadWriteOnce
@@ -119,7 +123,9 @@ object:
           app.kubernetes.io/part-of: oaas-operator
           rawstor.io/target: disk-b
         annotations:
-          rawstor.io/template: 1652441c68ae86f1
+          cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
+          karpenter.sh/do-not-disrupt: "true"
+          rawstor.io/template: 7bd2a09b56b3f5da
       spec:
         affinity:
           nodeAffinity:

@@ -14,6 +14,8 @@ object:
       app.kubernetes.io/name: ost
       app.kubernetes.io/part-of: oaas-operator
       rawstor.io/target: disk-a
+    annotations:
+      rawstor.io/disk: /var/lib/rawstor/disks/a on node-1
 ownership: Label
 prune: Keep
 adopt: true
@@ -47,6 +49,8 @@ object:
       app.kubernetes.io/instance: disk-a
       app.kubernetes.io/part-of: oaas-operator
       app.kubernetes.io/managed-by: rawstor-operator
+    annotations:
+      rawstor.io/disk: /var/lib/rawstor/disks/a on node-1
   spec:
     accessModes:
       - ReadWriteOnce
@@ -85,6 +89,8 @@ object:
       app.kubernetes.io/instance: disk-a
       app.kubernetes.io/part-of: oaas-operator
       app.kubernetes.io/managed-by: rawstor-operator
+    annotations:
+      rawstor.io/disk: /var/lib/rawstor/disks/a on node-1
   spec:
     accessModes:
       - ReadWriteOnce
@@ -156,7 +162,9 @@ object:
           app.kubernetes.io/part-of: oaas-operator
           rawstor.io/target: disk-a
         annotations:
-          rawstor.io/template: c792dbda26ae3ec8
+          cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
+          karpenter.sh/do-not-disrupt: "true"
+          rawstor.io/template: 5b16a33a947d27e1
       spec:
         affinity:
           nodeAffinity:

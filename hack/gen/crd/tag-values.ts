@@ -91,7 +91,7 @@ const COLUMN: Check = (value, path) => {
 };
 
 function heldFields(more: Checks): Check {
-  const optional = { mend: STRING, default: ANY, or: listOf(TEXT), ...more };
+  const optional = { mend: STRING, default: ANY, or: listOf(TEXT), once: TEXT, ...more };
   return listOf(objectOf({ field: TEXT }, optional, { or: "default" }));
 }
 

@@ -13,6 +13,8 @@ export interface HeldField {
   readonly or?: readonly string[];
   /** The value assumed for an unset field. Omit it only for a required field. */
   readonly default?: string | number | boolean;
+  /** A dotted path. The field may change freely while the stored object has no value there. */
+  readonly once?: string;
   /** Advice for the user, added to the rule's message. */
   readonly mend?: string;
 }
@@ -31,7 +33,7 @@ export function immutableRules(fields: readonly ImmutableField[]): readonly Sche
     const allowed = except && ` || (${before} == '${except.from}' && ${now} == '${except.to}')`;
     const limit = except && `can only change from ${except.from} to ${except.to}`;
     return {
-      rule: `${now} == ${before}${allowed ?? ""}`,
+      rule: `${untilSet(held)}${now} == ${before}${allowed ?? ""}`,
       message: `${field} ${limit ?? "is immutable"}${adviceOf(held)}`,
       fieldPath: `.${field}`,
     };
@@ -48,12 +50,22 @@ export interface GrowingField extends HeldField {
 export function growOnlyRules(fields: readonly GrowingField[]): readonly Schema[] {
   return fields.map((held) => ({
     rule:
+      untilSet(held) +
       (held.unless === undefined ? "" : `(${held.unless}) || `) +
       `quantity(string(${valueOf(held, "self")}))` +
       `.compareTo(quantity(string(${valueOf(held, "oldSelf")}))) >= 0`,
     message: `${held.field} cannot shrink${adviceOf(held)}`,
     fieldPath: `.${held.field}`,
   }));
+}
+
+function untilSet({ once }: HeldField): string {
+  return once === undefined ? "" : `!(${presenceOf(once, "oldSelf")}) || `;
+}
+
+function presenceOf(path: string, self: string): string {
+  const parts = path.split(".");
+  return parts.map((_, at) => `has(${[self, ...parts.slice(0, at + 1)].join(".")})`).join(" && ");
 }
 
 function adviceOf({ mend }: HeldField): string {
@@ -68,11 +80,8 @@ function valueOf(held: HeldField, self: string): string {
   if (held.default === undefined) return `${self}.${held.field}`;
   const paths = [held.field, ...(held.or ?? [])];
   const fallback = JSON.stringify(held.default).replaceAll('"', "'");
-  return paths.reduceRight((otherwise, path) => {
-    const parts = path.split(".");
-    const present = parts.map(
-      (_, index) => `has(${[self, ...parts.slice(0, index + 1)].join(".")})`,
-    );
-    return `(${present.join(" && ")} ? ${self}.${path} : ${otherwise})`;
-  }, fallback);
+  return paths.reduceRight(
+    (otherwise, path) => `(${presenceOf(path, self)} ? ${self}.${path} : ${otherwise})`,
+    fallback,
+  );
 }

@@ -109,6 +109,14 @@ export class ApiServer {
     return this.#send("PUT", path, { ...manifest, metadata }, options.dryRun);
   }
 
+  /** Replaces the status of the object last stored under this name. */
+  report(manifest: Manifest, status: object): Promise<Answer> {
+    const path = objectPath(manifest);
+    const metadata = { ...manifest.metadata, resourceVersion: this.#versions.get(path) };
+    const reported = { ...manifest, metadata, status };
+    return this.#send("PUT", `${path}/status`, reported, false);
+  }
+
   /** kubectl sees a new kind only when discovery lists it, shortly after it is established. */
   async #discovered(): Promise<void> {
     const deadlineAtMs = performance.now() + 30_000;

@@ -23,7 +23,7 @@ import { ostTargetRefusals, rawstorVolumeRefusals } from "./refusals/rawstor.ts"
 import type { Refusal } from "./refusals/row.ts";
 import { s3BucketRefusals, s3KeyRefusals, s3StoreRefusals } from "./refusals/s3.ts";
 import { fieldsOf, fieldsSet, samples, specSchema } from "./samples.ts";
-import { growingFields, heldFields } from "./transitions.ts";
+import { ALLOCATED, growingFields, heldFields } from "./transitions.ts";
 
 let api: ApiServer;
 
@@ -196,6 +196,25 @@ describe("converted documents of upstream", () => {
   });
 });
 
+/** Stores an object, and shows that `edited` is accepted until its status reports an allocation. */
+async function createAllocated(object: Manifest, edited: Manifest): Promise<void> {
+  expect(await api.create(object, { dryRun: false })).toMatchObject({ ok: true });
+  const status = ALLOCATED[object.kind];
+  if (status === undefined) return;
+  expect(await api.update(edited, { dryRun: true })).toMatchObject({ ok: true });
+  expect(await api.report(object, status)).toMatchObject({ ok: true });
+}
+
+it("a volume's size may be lowered as far as it is allocated", async () => {
+  const sized = (size: string | number): Manifest => manifest("RawstorVolume", { size }, "lowered");
+  await createAllocated(sized("128Gi"), sized("128Mi"));
+  const answers = [];
+  for (const size of ["2Gi", "1Gi", 2 ** 30 - 4095, 2 ** 30 - 4096]) {
+    answers.push((await api.update(sized(size), { dryRun: true })).ok);
+  }
+  expect(answers).toEqual([true, true, true, false]);
+});
+
 describe("immutable fields", () => {
   it.each(heldFields.map((held) => [`${held.kind} ${held.field}`, held] as const))(
     "%s",
@@ -206,7 +225,7 @@ describe("immutable fields", () => {
       const refused = expect.stringContaining(`spec.${held.field}`);
 
       // Once the field is set, it can keep its value, but cannot change or be unset.
-      expect((await api.create(make(held.set, "set"), { dryRun: false })).ok).toBe(true);
+      await createAllocated(make(held.set, "set"), make(held.other, "set"));
       expect((await api.update(make(held.set, "set"), { dryRun: true })).ok).toBe(true);
       expect(await api.update(make(held.other, "set"), { dryRun: true })).toEqual({
         ok: false,
@@ -221,7 +240,7 @@ describe("immutable fields", () => {
 
       // An unset field cannot be set, except to its explicit default, and it stays immutable after
       // that.
-      expect((await api.create(make(held.base, "unset"), { dryRun: false })).ok).toBe(true);
+      await createAllocated(make(held.base, "unset"), make(held.set, "unset"));
       expect(await api.update(make(held.set, "unset"), { dryRun: true })).toMatchObject({
         ok: false,
         message: refused,
@@ -250,7 +269,7 @@ describe("fields that only grow", () => {
         manifest(growing.kind, spec, `grow-${growingFields.indexOf(growing)}`);
       const refused = expect.stringContaining(`spec.${growing.field}`);
 
-      expect((await api.create(make(growing.small), { dryRun: false })).ok).toBe(true);
+      await createAllocated(make(growing.small), make(growing.large));
       expect((await api.update(make(growing.large), { dryRun: false })).ok).toBe(true);
       expect(await api.update(make(growing.small), { dryRun: true })).toMatchObject({
         ok: false,

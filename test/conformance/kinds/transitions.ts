@@ -1,5 +1,12 @@
 // Immutable fields: for each, the base document, two values, and whether unset means one of them.
 
+/** The status from which on the fields of these kinds are held. */
+export const ALLOCATED: Readonly<Record<string, object>> = {
+  OstTarget: { incarnation: "first" },
+  RawstorVolume: { volumeId: "first", sizeBytes: 2 ** 30 },
+  S3Bucket: { id: "first" },
+};
+
 /** One immutable field. */
 export interface HeldField {
   readonly kind:

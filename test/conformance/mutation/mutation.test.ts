@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { unservedChecks } from "#hack/gen/unserved.ts";
 
 import { ApiServer, KINDS, type Manifest } from "../kinds/api-server.ts";
+import { ALLOCATED } from "../kinds/transitions.ts";
 import { BASES } from "./bases.ts";
 import { namesPlace, placeOf, withValue } from "./documents.ts";
 import { CHOSEN_ONCE, NEEDS_GROUP, NOT_PLAYED, REMEMBERED, SILENT, VALUES } from "./exceptions.ts";
@@ -38,6 +39,9 @@ describe.each(KINDS.map(({ kind }) => kind))("%s", (kind) => {
   beforeAll(async () => {
     for (const { manifest } of bases) {
       expect(await api.create(manifest, { dryRun: false })).toMatchObject({ ok: true });
+      const status = ALLOCATED[kind];
+      if (status !== undefined)
+        expect(await api.report(manifest, status)).toMatchObject({ ok: true });
     }
   }, OPEN_MS);
 

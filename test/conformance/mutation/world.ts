@@ -312,6 +312,11 @@ class Targets implements TargetPort {
     return Promise.resolve();
   }
 
+  dropClaim({ namespace, name }: { namespace: string; name: string }): Promise<void> {
+    this.#server.userDelete(KINDS.PersistentVolumeClaim, { namespace, name });
+    return Promise.resolve();
+  }
+
   protectPod(): Promise<void> {
     return Promise.resolve();
   }

@@ -1,5 +1,25 @@
 # Changes of crds/ since the last release that break users and are intended: a list of
 # {crd, path, change, reason}. `npm run unit -- hack/gen/baseline` prints what is missing.
+- crd: osttargets.rawstor.io
+  path: v1alpha1
+  change: RuleAdded
+  reason: The rules of the spec have moved here, and apply only once something is allocated.
+- crd: rawstorvolumes.rawstor.io
+  path: v1alpha1
+  change: RuleAdded
+  reason: The rules of the spec have moved here, and apply only once something is allocated.
+- crd: s3buckets.rawstor.io
+  path: v1alpha1
+  change: RuleAdded
+  reason: The rules of the spec have moved here, and apply only once something is allocated.
+- crd: rawstorvolumes.rawstor.io
+  path: v1alpha1.spec
+  change: RuleAdded
+  reason: Millibytes are always a typo. An object that has them already stays valid.
+- crd: osttargets.rawstor.io
+  path: v1alpha1.spec
+  change: RuleAdded
+  reason: Millibytes are always a typo. An object that has them already stays valid.
 - crd: classruntimes.oaas.io
   path: v1alpha1.spec.functions[].provision.code
   change: RuleAdded

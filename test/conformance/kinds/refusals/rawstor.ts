@@ -32,6 +32,12 @@ export const ostTargetRefusals: readonly Refusal[] = [
     spec: { ...target, path, capacity: "1 TB" },
     field: "spec.capacity",
   },
+  {
+    name: "a capacity in millibytes",
+    spec: { ...target, path, capacity: "500m" },
+    field: "spec.capacity",
+    says: "such as Mi",
+  },
   { name: "a weight as text", spec: { ...target, path, weight: "1.0" }, field: "spec.weight" },
   { name: "too much weight", spec: { ...target, path, weight: 1001 }, field: "spec.weight" },
   {
@@ -50,6 +56,7 @@ export const ostTargetRefusals: readonly Refusal[] = [
 
 /** Invalid RawstorVolume documents. */
 export const rawstorVolumeRefusals: readonly Refusal[] = [
+  { name: "a size in millibytes", spec: { size: "128m" }, field: "spec.size", says: "such as Mi" },
   { name: "no size", spec: {}, field: "spec.size" },
   { name: "a size that is none", spec: { size: "ten" }, field: "spec.size" },
   { name: "an unknown mode", spec: { ...volume, mode: "mutable" }, field: "spec.mode" },
