@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 
 import type { Secret } from "kubernetes-types/core/v1.js";
 
-import { assertNever } from "#api/base/index.ts";
+import { assertNever, PlatformError } from "#api/base/index.ts";
 import { FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import { S3_KEY } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_NAMESPACE, s3Master } from "#api/workload/s3/s3.ts";
@@ -11,12 +11,18 @@ import type { Rendered } from "#controllers/objects/index.ts";
 import type { Client, Kind, KubeObject, ObjectKey } from "#controllers/runtime/index.ts";
 import { isStatus, KINDS } from "#controllers/runtime/index.ts";
 
-import { VOLUMES } from "./observe.ts";
+import { BUCKETS, VOLUMES } from "./observe.ts";
 import type { KeySecret } from "./plan/key.ts";
-import type { KubeCall } from "./plan/model.ts";
+import { isKeeping, type KubeCall } from "./plan/model.ts";
 import type { KubePort } from "./port.ts";
 
-type Calls = Pick<Client, "apply" | "create" | "delete" | "jsonPatch">;
+type Calls = Pick<Client, "apply" | "create" | "delete" | "get" | "jsonPatch">;
+
+/** The caches asked for a deletion that the API server does not confirm. */
+class DeletionWithdrawnError extends PlatformError {
+  override readonly name = "DeletionWithdrawnError";
+  override readonly code = "DELETION_WITHDRAWN";
+}
 
 /** The implementation of `KubePort` that a running operator uses. */
 export class OperatorKubePort implements KubePort {
@@ -66,9 +72,23 @@ export class OperatorKubePort implements KubePort {
       case "end-deletion":
         await this.#client.delete(KINDS.ConfigMap, call.record, { signal });
         return;
+      case "confirm-deletion":
+        return this.#confirm(call, signal);
       default:
         return assertNever(call);
     }
+  }
+
+  /** The record is read last, because an S3Bucket that cancels it goes only after it. */
+  async #confirm(
+    { bucket: { store, ...key }, record }: Extract<KubeCall, { kind: "confirm-deletion" }>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const bucket = await this.#client.get(BUCKETS, key, { signal });
+    const order =
+      record === undefined ? bucket : await this.#client.get(KINDS.ConfigMap, record, { signal });
+    if (order !== undefined && !isKeeping(bucket, store)) return;
+    throw new DeletionWithdrawnError(`the deletion of bucket ${key.name} has been withdrawn`);
   }
 
   /** Creates the object, unless it already exists. */

@@ -18,11 +18,12 @@ import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 import { MAPS, observeDisks, VOLUMES } from "./observe-disks.ts";
 import type { ObservedBucket } from "./plan/bucket.ts";
 import type { ObservedKey } from "./plan/key.ts";
-import type { Asked, Stored, Trouble } from "./plan/model.ts";
+import type { Asked, RecordedDeletion, Stored, Trouble } from "./plan/model.ts";
 import {
   accessKeyIdOf,
   bytesOf,
   conditionOf,
+  isKeeping,
   namespaceTrouble,
   storeNames,
   storeTrouble,
@@ -50,7 +51,11 @@ export const INDEX_KINDS = {
 } as const;
 
 const DELETIONS_PER_PASS = 16;
-const PROBLEM_REASONS = { Index: REASONS.WaitingForData, Passphrase: REASONS.WrongPassphrase };
+const PROBLEM_REASONS = {
+  Index: REASONS.WaitingForData,
+  Passphrase: REASONS.WrongPassphrase,
+  Targets: REASONS.Unreachable,
+};
 
 /** The port, and the operator's own namespace. */
 export interface Surroundings {
@@ -145,7 +150,12 @@ async function readStore(
   const report = await admin.status(name, reader.signal);
   if (report.index !== "Ready") return { report, ids: [], deletions: [], strayPublic: [] };
   const deletions: ObservedDeletion[] = [];
-  for (const one of deletionsOf(name, reader, around).slice(0, DELETIONS_PER_PASS)) {
+  // An S3Bucket that is back cancels its own deletion.
+  const due = deletionsOf(name, reader, around).filter(
+    ({ bucket, owner }) =>
+      !isKeeping(reader.get(BUCKETS, { namespace: owner, name: bucket }), name),
+  );
+  for (const one of due.slice(0, DELETIONS_PER_PASS)) {
     const found = await admin.bucket(name, one.bucket, reader.signal);
     deletions.push({ ...one, exists: found?.id === one.id && found.settings.owner === one.owner });
   }
@@ -184,7 +194,7 @@ function deletionsOf(
   store: string,
   reader: Reader,
   { ownNamespace: namespace }: Surroundings,
-): readonly Omit<ObservedDeletion, "exists">[] {
+): readonly RecordedDeletion[] {
   const records = reader.list(KINDS.ConfigMap, { namespace, labels: deletionSelector(store) });
   return records.map(({ metadata: { name }, data }) => {
     const { bucket = "", id = "", owner = "" } = data ?? {};

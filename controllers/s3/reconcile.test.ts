@@ -386,12 +386,36 @@ describe("a bucket", () => {
     expect([world.server.read(BUCKETS, BUCKET), world.index.buckets.size]).toEqual([undefined, 1]);
 
     world.index.isDown = false;
+    world.put(STORES, STORE, { spec: {} });
+    await world.settle();
     await applyAll();
     await world.settle();
     expect(world.index.buckets.get("photos")?.id).not.toBe(id);
     expect(world.condition(KEYS, KEY)).toMatchObject({ status: "True" });
     const records = world.server.readAll(KINDS.ConfigMap).map(({ metadata }) => metadata.name);
     expect(records).toEqual(["main-s3-store"]);
+  });
+
+  it.each([
+    { deletionPolicy: "Retain", isDeletedAgain: false, isKept: true },
+    { deletionPolicy: "Delete", isDeletedAgain: false, isKept: true },
+    { deletionPolicy: "Retain", isDeletedAgain: true, isKept: true },
+    { deletionPolicy: "Delete", isDeletedAgain: true, isKept: false },
+  ])("that is back before its store cancels its deletion: %j", async (row) => {
+    await applyAll({ deletionPolicy: "Delete" });
+    const id = world.index.buckets.get("photos")?.id;
+    world.server.userDelete(STORES, STORE);
+    await world.settle();
+    world.server.userDelete(BUCKETS, BUCKET);
+    await world.settle();
+    world.put(BUCKETS, BUCKET, { spec: { store: "main", deletionPolicy: row.deletionPolicy } });
+    await world.settle();
+    expect(world.server.readAll(KINDS.Event).map(({ reason }) => reason)).toContain("DataRetained");
+    if (row.isDeletedAgain) world.server.userDelete(BUCKETS, BUCKET);
+    await world.settle();
+    world.put(STORES, STORE, { spec: {} });
+    await world.settle();
+    expect(world.index.buckets.get("photos")?.id).toBe(row.isKept ? id : undefined);
   });
 
   it("is not deleted by the record of an earlier bucket of its name", async () => {

@@ -16,7 +16,13 @@ import {
   STORES,
 } from "./observe.ts";
 import { keyPermissions, storePermissions } from "./permissions.ts";
-import { finalizeBucket, planBucket, type BucketPlan, type ObservedBucket } from "./plan/bucket.ts";
+import {
+  finalizeBucket,
+  pendingDeletions,
+  planBucket,
+  type BucketPlan,
+  type ObservedBucket,
+} from "./plan/bucket.ts";
 import { finalizeKey, planKey, type KeyPlan, type ObservedKey } from "./plan/key.ts";
 import { READ_BACK_MS, type S3Call } from "./plan/model.ts";
 import type { ObservedStore, StoreDefaults, StorePlan } from "./plan/store.ts";
@@ -107,7 +113,8 @@ function bucketController(around: Surroundings): AnyController {
     },
     finalizer: {
       name: FINALIZERS.s3Bucket,
-      needed: ({ bucket }) => bucket.spec.deletionPolicy === "Delete",
+      needed: (observed) =>
+        observed.bucket.spec.deletionPolicy === "Delete" || pendingDeletions(observed).length > 0,
       finalize: (observed) => finalizeBucket(observed, around.ownNamespace),
       timeoutMs: DELETION_TIMEOUT_MS,
       escapeAnnotation: ANNOTATIONS.abandonRawstor,

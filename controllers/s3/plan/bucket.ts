@@ -6,7 +6,7 @@ import type { S3BucketReport, S3BucketSettings } from "#api/workload/s3/s3-admin
 import { haltAt, present, type Halt } from "#controllers/objects/index.ts";
 
 import { renderDeletion } from "../render/deletion.ts";
-import type { Asked, BucketDeletion, Ending, S3Call, Stored, Trouble } from "./model.ts";
+import type { Asked, Ending, RecordedDeletion, S3Call, Stored, Trouble } from "./model.ts";
 import { bytesOf, isSameJson, READ_BACK_MS } from "./model.ts";
 
 /**
@@ -20,7 +20,7 @@ export interface ObservedBucket {
   readonly store: S3Store | undefined;
   /** Why its namespace may not use the store. */
   readonly forbidden: Trouble | undefined;
-  readonly deletions: readonly BucketDeletion[];
+  readonly deletions: readonly RecordedDeletion[];
   /** The value is undefined if the index has no bucket of this name. */
   readonly recorded: Asked<S3BucketReport | undefined>;
 }
@@ -33,8 +33,27 @@ export interface BucketPlan {
   readonly calls: readonly S3Call[];
 }
 
-/** Decides whether to hold, refuse or record the bucket. */
+/** The recorded deletions of this S3Bucket's predecessors. */
+export function pendingDeletions({
+  bucket,
+  deletions,
+}: ObservedBucket): readonly RecordedDeletion[] {
+  const { name, namespace } = bucket.metadata;
+  return deletions.filter((one) => one.bucket === name && one.owner === namespace);
+}
+
+function cancellations(observed: ObservedBucket): readonly S3Call[] {
+  return pendingDeletions(observed).map(({ record }) => ({ kind: "end-deletion", record }));
+}
+
+/** An S3Bucket that is back cancels the deletion of its data, also while it is held or refused. */
 export function planBucket(observed: ObservedBucket): BucketPlan {
+  const plan = planSettings(observed);
+  return { ...plan, calls: [...cancellations(observed), ...plan.calls] };
+}
+
+/** Decides whether to hold, refuse or record the bucket. */
+function planSettings(observed: ObservedBucket): BucketPlan {
   const { bucket, forbidden, deletions, recorded } = observed;
   // These problems hold the bucket instead of refusing it, because each can end without an edit of
   // the S3Bucket.
@@ -71,10 +90,22 @@ export function planBucket(observed: ObservedBucket): BucketPlan {
  * Deletes the bucket if its policy says so. If the store cannot be asked, the deletion is recorded
  * in `namespace` for later. An S3Bucket whose status has no id then leaves the index as it is.
  */
-export function finalizeBucket({ bucket, recorded }: ObservedBucket, namespace: string): Ending {
+export function finalizeBucket(observed: ObservedBucket, namespace: string): Ending {
+  const { bucket, recorded } = observed;
   const { name, namespace: owner = "" } = bucket.metadata;
   const { store, deletionPolicy } = bucket.spec;
-  if (deletionPolicy !== "Delete") return { kind: "done" };
+  if (deletionPolicy !== "Delete") {
+    const calls = cancellations(observed);
+    const message = "an earlier deletion of the bucket is being cancelled";
+    if (calls.length === 0) return { kind: "done" };
+    return {
+      kind: "waiting",
+      reason: REASONS.Deleting,
+      message,
+      calls,
+      requeueAfterMs: READ_BACK_MS,
+    };
+  }
   if (recorded.kind === "unknown") {
     const id = bucket.status?.id;
     if (id === undefined) return { kind: "done" };
@@ -86,7 +117,10 @@ export function finalizeBucket({ bucket, recorded }: ObservedBucket, namespace: 
     kind: "waiting",
     reason: REASONS.Deleting,
     message: "the bucket is being deleted",
-    calls: [{ kind: "delete-bucket", store, name, owner }],
+    calls: [
+      { kind: "confirm-deletion", bucket: { namespace: owner, name, store } },
+      { kind: "delete-bucket", store, name, owner },
+    ],
     requeueAfterMs: READ_BACK_MS,
   };
 }

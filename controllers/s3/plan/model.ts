@@ -4,7 +4,7 @@ import type { Secret } from "kubernetes-types/core/v1.js";
 import { utf8Encode } from "#api/base/index.ts";
 import type { Condition, StatusBase } from "#api/meta/index.ts";
 import { conditions, parseQuantity, REASONS, sha256Hex } from "#api/meta/index.ts";
-import type { S3Store, S3Tls } from "#api/rawstor/v1alpha1/index.ts";
+import type { S3Bucket, S3Store, S3Tls } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_NAMESPACE, s3Ports } from "#api/workload/s3/s3.ts";
 import type { S3BackupRecord, S3BucketSettings, S3KeySettings } from "#api/workload/s3/s3-admin.ts";
 import type { S3RecoveryRequest } from "#api/workload/s3/s3-journal.ts";
@@ -43,12 +43,23 @@ export type AdminCall = { readonly store: string } & (
   | { readonly kind: "delete-key"; readonly id: string }
 );
 
+interface Key {
+  readonly namespace: string;
+  readonly name: string;
+}
+
 /** A call of the API server. */
 export type KubeCall =
   | { readonly kind: "adopt-segment"; readonly volume: Rendered }
+  | { readonly kind: "end-deletion"; readonly record: Key }
+  /**
+   * Reads the API server, and rejects unless the bucket is still to be erased: by its S3Bucket, or
+   * else by `record`.
+   */
   | {
-      readonly kind: "end-deletion";
-      readonly record: { readonly namespace: string; readonly name: string };
+      readonly kind: "confirm-deletion";
+      readonly bucket: Key & { readonly store: string };
+      readonly record?: Key;
     }
   | { readonly kind: "create-master"; readonly name: string }
   /** `uid` names the Secret to change; without it, the Secret must not exist. */
@@ -69,6 +80,17 @@ export interface BucketDeletion {
   readonly bucket: string;
   readonly id: string;
   readonly owner: string;
+}
+
+/** A deletion, with the ConfigMap that records it. */
+export interface RecordedDeletion extends BucketDeletion {
+  readonly record: Key;
+}
+
+/** Whether an S3Bucket keeps the bucket of its name in `store` from being erased. */
+export function isKeeping(bucket: Stored<S3Bucket> | undefined, store: string): boolean {
+  if (bucket?.spec.store !== store) return false;
+  return bucket.metadata.deletionTimestamp === undefined || bucket.spec.deletionPolicy !== "Delete";
 }
 
 /** The finalizer's decision about a deleted S3Bucket or S3Key. */

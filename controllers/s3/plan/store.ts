@@ -14,7 +14,7 @@ import type { S3BucketSettings, S3StoreReport } from "#api/workload/s3/s3-admin.
 import { haltAt, present, type Halt } from "#controllers/objects/index.ts";
 
 import { RUNBOOK, unknownData, type ObservedDisks } from "./disks.ts";
-import type { Asked, BucketDeletion, S3Call, Stored, Trouble } from "./model.ts";
+import type { Asked, RecordedDeletion, S3Call, Stored, Trouble } from "./model.ts";
 import { bytesOf, conditionOf, isSameJson, storeHost, storeNames } from "./model.ts";
 import { planRecovery, restoreOriginOf, type Recovery } from "./recovery.ts";
 import { adoptionCalls, type RetainedSegment } from "./segments.ts";
@@ -66,8 +66,7 @@ export interface ObservedStore {
 }
 
 /** A recorded deletion, and whether the index still has that bucket. */
-export interface ObservedDeletion extends BucketDeletion {
-  readonly record: { readonly namespace: string; readonly name: string };
+export interface ObservedDeletion extends RecordedDeletion {
   readonly exists: boolean;
 }
 
@@ -140,7 +139,16 @@ function indexCalls(observed: ObservedStore): S3Call[] {
     calls.push({ kind: "put-bucket", store: name, name: stray.name, settings });
   }
   for (const { bucket, owner, record, exists } of deletions) {
-    if (exists) calls.push({ kind: "delete-bucket", store: name, name: bucket, owner });
+    if (exists) {
+      calls.push(
+        {
+          kind: "confirm-deletion",
+          bucket: { namespace: owner, name: bucket, store: name },
+          record,
+        },
+        { kind: "delete-bucket", store: name, name: bucket, owner },
+      );
+    }
     calls.push({ kind: "end-deletion", record });
   }
   const startedAt = backup?.status?.lastBackup?.startedAt;

@@ -15,7 +15,7 @@ import type { PassOutcome } from "./ready.ts";
 import { conditionFor, degradedReady, readyConditions, troubleOf } from "./ready.ts";
 import { foreignJournals, lostIndex, recoveredOf, recoveryConditions } from "./recovery.ts";
 import { lostData, redundantCondition } from "./redundancy.ts";
-import type { Draft } from "./tenant.ts";
+import { usageOf, type Draft } from "./tenant.ts";
 
 const CHILD_MESSAGE_MAX = 2_000;
 
@@ -49,7 +49,7 @@ export function storeStatus(
         unknown: scan?.unknownSegments,
         missing: scan?.missingSegments,
       }),
-      usage: scan && { objects: scan.objects, bytes: scan.bytes },
+      usage: scan && usageOf(scan),
       damagedObjects: report.kind === "known" ? report.value.damagedObjects : undefined,
       lastScanAt: timeOf(scan?.finishedMs),
       lastBackupAt: lastBackupAtOf(observed),

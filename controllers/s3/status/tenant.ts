@@ -1,9 +1,14 @@
 // The status of buckets and keys, from the observed content of the index and the Secret.
 import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
-import type { S3BucketStatus, S3KeyStatus, S3Store } from "#api/rawstor/v1alpha1/index.ts";
-import { counted, present } from "#controllers/objects/index.ts";
+import type {
+  S3BucketStatus,
+  S3KeyStatus,
+  S3Store,
+  S3UsageStatus,
+} from "#api/rawstor/v1alpha1/index.ts";
+import { counted, present, sizeText } from "#controllers/objects/index.ts";
 
-import type { BucketPlan, ObservedBucket } from "../plan/bucket.ts";
+import { pendingDeletions, type BucketPlan, type ObservedBucket } from "../plan/bucket.ts";
 import type { KeyPlan, ObservedKey } from "../plan/key.ts";
 import type { S3Call, Trouble } from "../plan/model.ts";
 import { accessKeyIdOf, conditionOf, storeEndpoint, timeOf } from "../plan/model.ts";
@@ -19,12 +24,20 @@ export interface Draft<Status> {
   readonly events?: readonly (Trouble & { readonly type: "Warning" })[];
 }
 
+const CANCELLED = {
+  type: "Warning",
+  reason: REASONS.DataRetained,
+  message: "the pending deletion of an earlier S3Bucket of this name is cancelled",
+} as const;
+
 /** Computes the status of an S3Bucket. */
 export function bucketStatus(
-  { bucket, store, recorded }: ObservedBucket,
+  observed: ObservedBucket,
   { own, calls }: BucketPlan,
   outcome: PassOutcome,
 ): Draft<S3BucketStatus> {
+  const { bucket, store, recorded } = observed;
+  const [pending] = outcome.kind === "finalizing" ? [] : pendingDeletions(observed);
   const damage = own?.damage;
   const unreadable = damage && {
     reason: REASONS.Lost,
@@ -33,20 +46,21 @@ export function bucketStatus(
   const trouble =
     troubleOf(outcome) ?? unreadable ?? underWay(calls, "the bucket is being recorded");
   const lastId = bucket.status?.id;
-  const isLost = recorded.kind === "known" && lastId !== undefined && lastId !== own?.id;
+  const isLost =
+    recorded.kind === "known" &&
+    pending === undefined &&
+    lastId !== undefined &&
+    lastId !== own?.id;
   const message = "the index has lost this bucket with its objects, as after a restore";
   const isReported = isLost && outcome.kind !== "finalizing";
   return {
     fields: present({
       endpoint: own && storeEndpoint(bucket.spec.store, store?.spec.tls),
       // The id is kept while the store is unavailable, because a deletion needs it.
-      id: recorded.kind === "known" ? own?.id : lastId,
+      id: recorded.kind === "known" ? own?.id : (lastId ?? pending?.id),
       versioning: recorded.kind === "known" ? own?.versioning : bucket.status?.versioning,
-      usage: own?.usage && { objects: own.usage.objects, bytes: own.usage.bytes },
-      noncurrent: own?.noncurrent && {
-        objects: own.noncurrent.objects,
-        bytes: own.noncurrent.bytes,
-      },
+      usage: own?.usage && usageOf(own.usage),
+      noncurrent: own?.noncurrent && usageOf(own.noncurrent),
       lastScanAt: timeOf(own?.scannedMs),
       damage:
         damage &&
@@ -59,8 +73,16 @@ export function bucketStatus(
         }),
     }),
     conditions: bucketConditions(bucket.spec.store, own && store, trouble),
-    events: isReported ? [{ type: "Warning", reason: REASONS.Lost, message }] : [],
+    events: [
+      ...(isReported ? [{ type: "Warning", reason: REASONS.Lost, message } as const] : []),
+      ...(pending === undefined ? [] : [CANCELLED]),
+    ],
   };
+}
+
+/** A count of objects as a status shows it. */
+export function usageOf({ objects, bytes }: S3UsageStatus): S3UsageStatus {
+  return { objects, bytes, size: sizeText(bytes) };
 }
 
 /** The faults of a store that still answers, by the reason of its condition Ready. */
