@@ -108,6 +108,8 @@ describe("a request without a signature", () => {
     ]);
     const part = await fetch(`${origin}/own/public/a%20b.png`, { headers: { range: "bytes=0-2" } });
     expect([part.status, await part.text()]).toEqual([206, "pic"]);
+    const numbered = await fetch(`${origin}/own/public/a%20b.png?partNumber=1`);
+    expect([numbered.ok, await numbered.text()]).toEqual([true, "picture"]);
   });
 
   it.each([
@@ -122,6 +124,7 @@ describe("a request without a signature", () => {
     ["GET", "/own/public/a%20b.png?tagging", "AccessDenied"],
     ["GET", "/own/public/a%20b.png?uploadId=1", "AccessDenied"],
     ["GET", "/own/public/a%20b.png?versionId=null", "AccessDenied"],
+    ["GET", "/own/public/a%20b.png?partNumber=1&versionId=null", "AccessDenied"],
     ["GET", "/own/public/a%20b.png?response-content-type=text/html", "AccessDenied"],
     ["PUT", "/own/public/new", "AccessDenied"],
     ["POST", "/own/public/new?uploads", "AccessDenied"],

@@ -67,11 +67,12 @@ const ROUTES = [
 export type Operation = (typeof ROUTES)[number][0];
 
 /**
- * Whether the request asks for the current content of an object and nothing else. Parameters that
- * mean nothing to S3 are allowed, because pages add them to URLs to bypass caches.
+ * Whether the request asks for the current content of an object, or one part of it, and nothing
+ * else. Parameters that mean nothing to S3 are allowed, because pages add them to URLs to bypass
+ * caches.
  */
 export function isPlainRead({ method, query }: RequestHead, { key }: Address): boolean {
-  const isKnown = (name: string): boolean => query.has(name);
+  const isKnown = (name: string): boolean => name !== "partNumber" && query.has(name);
   return (
     (method === "GET" || method === "HEAD") &&
     key !== "" &&
