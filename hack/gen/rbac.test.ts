@@ -116,6 +116,8 @@ it("the rawstor operator writes workloads in its own namespace only", () => {
     "rawstorvolumes",
     "rawstorvolumes/finalizers",
     "rawstorvolumes/status",
+    "s3stores",
+    "s3stores/status",
     "secrets",
   ]);
   // The key of an NBD export is created in the volume's namespace, and no Secret there is read.

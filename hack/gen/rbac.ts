@@ -12,6 +12,7 @@ import {
   requiredPermissions,
 } from "#controllers/runtime/index.ts";
 import type { AnyController, PermissionRule } from "#controllers/runtime/index.ts";
+import { disabledStoreController } from "#controllers/s3/disabled.ts";
 import { s3Controllers } from "#controllers/s3/reconcile.ts";
 import { controllersOf as oaasControllers } from "#operators/oaas/controllers.ts";
 import { ownPermissions as ownOfOaas } from "#operators/oaas/permissions.ts";
@@ -120,17 +121,20 @@ export function operatorRights(): readonly OperatorRights[] {
     ),
     rightsOf(
       RAWSTOR,
-      rawstorControllers(
-        {
-          namespace: RAWSTOR.namespace,
-          ostImage: "",
-          allowedPathPrefixes: [],
-          replaceAfterSeconds: 0,
-          imagePullSecrets: [],
-        },
-        "",
-        { target: undeclared(), volume: undeclared() },
-      ),
+      [
+        disabledStoreController(),
+        ...rawstorControllers(
+          {
+            namespace: RAWSTOR.namespace,
+            ostImage: "",
+            allowedPathPrefixes: [],
+            replaceAfterSeconds: 0,
+            imagePullSecrets: [],
+          },
+          "",
+          { target: undeclared(), volume: undeclared() },
+        ),
+      ],
       within(ownOfRawstor, RAWSTOR.namespace),
     ),
   ];

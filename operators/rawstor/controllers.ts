@@ -14,6 +14,7 @@ import {
   withLeaveMesh,
   withUserIds,
 } from "#controllers/runtime/index.ts";
+import { disabledStoreController } from "#controllers/s3/disabled.ts";
 
 import { keepAttachments } from "./attachments.ts";
 import { addCertificates } from "./certificates.ts";
@@ -97,14 +98,14 @@ export async function start(parts: OperatorParts<OperatorOptions>): Promise<void
     target: new OperatorTargetPort(manager.client, log, realTargetWorld(tls)),
     volume: new OperatorVolumePort(manager.client),
   };
-  const s3 = options.s3 ? await s3ControllersOf(parts, tls.ownLeaf) : [];
+  const s3 = options.s3 ? await s3ControllersOf(parts, tls.ownLeaf) : [disabledStoreController()];
   for (const controller of [...controllersOf(settings, clusterUid, ports), ...s3]) {
     manager.add(withLeaveMesh(withUserIds(controller, options.userIds), options.leaveMesh));
   }
   const replaceAfterMs = options.replaceAfterSeconds * 1_000;
   const { watchNamespaces, forceDeletePods } = options;
   const common = { port: ports.volume, log, clock: systemClock, timers: systemTimers };
-  keepRetainedVolumes(manager, { ...common, replaceAfterMs });
+  keepRetainedVolumes(manager, { ...common, replaceAfterMs, watchNamespaces });
   keepStripeMaps(manager, common);
   keepSnapshotReaders(manager, common);
   // The pods of NBD exports run in the operator's namespace.

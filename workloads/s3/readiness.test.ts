@@ -61,3 +61,19 @@ it.each(["wrong", undefined])("with the passphrase %s, it sheds its clients", as
   segments.keyCheck = "right";
   expect([await causeAfter(CHECK_INTERVAL_MS), keepsConnection()]).toEqual([undefined, true]);
 });
+
+it("is not ready while it alone reaches no target", async () => {
+  const site = new Site();
+  const [first, second] = [start(site), start(site)];
+  await first.admin.initialize();
+  const causesWith = async (...failedProbes: readonly number[]): Promise<unknown> => {
+    [first.segments.failedProbes, second.segments.failedProbes] = failedProbes;
+    const passed = site.pass(2 * SILENCE_MS);
+    await jest.advanceTimersByTimeAsync(CHECK_INTERVAL_MS);
+    await passed;
+    return [await first.causeAfter(CHECK_INTERVAL_MS), second.readiness.problem?.cause];
+  };
+  expect(await causesWith(1, 0)).toEqual([undefined, undefined]);
+  expect(await causesWith(9, 0)).toEqual(["Targets", undefined]);
+  expect(await causesWith(9, 9)).toEqual([undefined, undefined]);
+});

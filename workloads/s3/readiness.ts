@@ -1,4 +1,5 @@
-// Whether this gateway belongs in the Service: it reaches the index and has the store's passphrase.
+// Whether this gateway belongs in the Service: it reaches the index, has the store's passphrase,
+// and is not the only one that reaches no target.
 //
 // An empty index counts as reached. It is empty for all gateways, so none would serve better, and
 // the Service and rollouts must work for the operator to initialize or recover it.
@@ -65,9 +66,15 @@ export class Readiness {
   async #check(): Promise<string | undefined> {
     const { index, message = "" } = await this.#admin.status();
     if (index === "Unavailable") return message;
-    const wrong = index === "Ready" ? await this.#admin.passphraseProblem() : undefined;
-    this.#set(wrong === undefined ? undefined : { cause: "Passphrase", message: wrong });
+    this.#set(index === "Ready" ? await this.#ownProblem() : undefined);
     return undefined;
+  }
+
+  async #ownProblem(): Promise<S3GatewayProblem | undefined> {
+    const wrong = await this.#admin.passphraseProblem();
+    if (wrong !== undefined) return { cause: "Passphrase", message: wrong };
+    if (!(await this.#admin.isCutOff())) return undefined;
+    return { cause: "Targets", message: "it reaches no OstTarget, although another gateway does" };
   }
 
   #set(problem: S3GatewayProblem | undefined): void {

@@ -43,9 +43,12 @@ export interface S3GatewayReport {
   readonly problem?: S3GatewayProblem;
 }
 
-/** Index: the index does not answer this gateway. Passphrase: it lacks the store's passphrase. */
+/**
+ * Index: the index does not answer this gateway. Passphrase: it lacks the store's passphrase.
+ * Targets: it reaches no target, although another gateway does.
+ */
 export interface S3GatewayProblem {
-  readonly cause: "Index" | "Passphrase";
+  readonly cause: "Index" | "Passphrase" | "Targets";
   readonly message: string;
 }
 

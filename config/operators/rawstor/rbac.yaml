@@ -73,6 +73,19 @@ rules:
       - list
       - update
       - watch
+  - apiGroups:
+      - rawstor.io
+    resources:
+      - s3stores
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - rawstor.io
+    resources:
+      - s3stores/status
+    verbs:
+      - patch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -254,7 +254,7 @@ export async function issuer(world: World, name: string): Promise<void> {
   });
 }
 
-/** Creates and deletes a target, and creates a volume that waits for placement. */
+/** Creates and deletes a target, a volume that waits for placement, and a disabled store. */
 export async function storage(world: World, namespace: string): Promise<void> {
   await world.apply({ apiVersion: "v1", kind: "Node", metadata: { name: "node-1" } });
   await world.apply({
@@ -272,4 +272,8 @@ export async function storage(world: World, namespace: string): Promise<void> {
   });
   await untilReason(world, "rawstorvolume", { name: "v", namespace }, "Reconciling");
   await world.cluster.kubectl(["delete", "osttarget", "one"]);
+  // The operator runs without --s3.
+  await world.apply({ apiVersion: RAWSTOR, kind: "S3Store", metadata: { name: "off" }, spec: {} });
+  await world.cluster.kubectl(["wait", "s3store/off", "--for=condition=Stalled", "--timeout=60s"]);
+  await world.cluster.kubectl(["delete", "s3store", "off"]);
 }

@@ -96,7 +96,7 @@ describe("with --watch-namespaces=shop", () => {
       namespace === operator.replace(/-operator$/, "-system") ||
       (namespace === "default" && apiGroup === "events.k8s.io");
     const clusterScoped =
-      /^(environments|issuers|osttargets|rawstormaps|nodes|persistentvolumes|namespaces|priorityclasses|storageclasses)(\/|$)/;
+      /^(environments|issuers|osttargets|rawstormaps|s3stores|nodes|persistentvolumes|namespaces|priorityclasses|storageclasses)(\/|$)/;
     const outside = within.filter(
       (request) =>
         !allowed(request) && !(request.namespace === "" && clusterScoped.test(request.resource)),

@@ -90,6 +90,8 @@ export interface Segments {
   readonly keyCheck?: string | undefined;
   /** Undefined without encryption, and where the passphrase cannot change. */
   readonly keys?: SegmentKeys | undefined;
+  /** The number of probes in a row that reached no target; undefined if that is not known. */
+  readonly failedProbes?: number | undefined;
   /** Takes over the key of another gateway's `keyCheck`. False if the passphrases differ. */
   adoptKey(keyCheck: string): Promise<boolean>;
   /**

@@ -123,11 +123,16 @@ export class SegmentVolumes {
 
   /** The room for new volumes, from the API server's cache. */
   async room(): Promise<SegmentRoom> {
-    const { kube, policy } = this.#options;
+    return computeRoom(this.#options.policy, await this.targets());
+  }
+
+  /** All OstTargets. Throws KubeError. */
+  async targets(): Promise<readonly OstTarget[]> {
+    const { kube } = this.#options;
     const { group, version, plural } = OST_TARGET;
     const path = `/apis/${group}/${version}/${plural}?resourceVersion=0`;
     const list = (await kube({ method: "GET", path })) as { readonly items: readonly OstTarget[] };
-    return computeRoom(policy, list.items);
+    return list.items;
   }
 
   /**

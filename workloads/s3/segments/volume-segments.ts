@@ -15,6 +15,7 @@ import { type ChunkRange, SegmentError } from "./port.ts";
 import type { RecordSegments, RecordWriter } from "./record-port.ts";
 import type { SegmentVolume, SegmentVolumesOptions } from "./segment-volumes.ts";
 import { idOf, isMarkedSealed, SegmentVolumes } from "./segment-volumes.ts";
+import { TargetReach } from "./target-reach.ts";
 import { VolumeKeys } from "./volume-keys.ts";
 import { assertSize, segmentErrorOf, translated, Writers } from "./writers.ts";
 
@@ -48,6 +49,7 @@ class VolumeSegments implements RecordSegments {
   readonly #volumes: SegmentVolumes;
   readonly #client: ImmutableClient;
   readonly #log: Logger;
+  readonly #reach: TargetReach;
   readonly #writers = new Writers();
   /** Aborted by `close`, which ends the creations that wait for the operator. */
   readonly #closing = new AbortController();
@@ -56,11 +58,16 @@ class VolumeSegments implements RecordSegments {
     this.#volumes = volumes;
     this.#client = client;
     this.#log = options.log;
+    this.#reach = new TargetReach(() => volumes.targets(), options.log);
     this.keys = client.keys && new VolumeKeys(client.keys, options.passphraseChange, this);
   }
 
   get keyCheck(): string | undefined {
     return this.#client.keyCheck;
+  }
+
+  get failedProbes(): number | undefined {
+    return this.#reach.failures;
   }
 
   adoptKey(keyCheck: string): Promise<boolean> {
@@ -183,6 +190,7 @@ class VolumeSegments implements RecordSegments {
 
   async close(): Promise<void> {
     this.#closing.abort();
+    this.#reach.close();
     await this.#writers.close();
     this.#client.close();
   }

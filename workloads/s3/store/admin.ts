@@ -37,6 +37,11 @@ import { StoreError } from "./object-store.ts";
 import type { Pool } from "./pool.ts";
 import { scanAll } from "./scan.ts";
 
+/** By this many failed probes, the other gateways have recorded an outage that they share. */
+const CUT_OFF_PROBES = 3;
+/** An older heartbeat may be that of a gateway that has died. */
+const WITNESS_MS = 60_000;
+
 const NO_CHANGE: IndexBatch = { conditions: [], set: [], remove: [] };
 const ATTEMPTS = 8;
 const STORE_ID_LENGTH = 32;
@@ -82,6 +87,25 @@ export class StoreAdmin {
       return undefined;
     } catch (cause: unknown) {
       if (cause instanceof StoreError && cause.code === "UNAVAILABLE") return cause.message;
+      throw failureOf(cause);
+    }
+  }
+
+  /**
+   * Whether this gateway reaches no target while another does. In an outage of all targets no
+   * gateway is cut off, because none would serve better.
+   */
+  async isCutOff(): Promise<boolean> {
+    const { index, segments, clock } = this.#context;
+    if ((segments.failedProbes ?? 0) < CUT_OFF_PROBES) return false;
+    try {
+      for await (const { key, value } of scanAll(index, PREFIX.gateway)) {
+        const { reachesTarget, sentMs = 0 } = GATEWAY.decode(value);
+        const isOther = key !== gatewayKey(this.#pool.gatewayId ?? "");
+        if (isOther && reachesTarget === true && clock.nowMs() - sentMs < WITNESS_MS) return true;
+      }
+      return false;
+    } catch (cause: unknown) {
       throw failureOf(cause);
     }
   }

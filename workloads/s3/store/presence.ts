@@ -105,6 +105,7 @@ export class Presence {
         segments: this.#holder.held(id),
         short: this.#holder.isShort(),
         writeProblem: this.#holder.writeProblem(),
+        reachesTarget: this.#context.segments.failedProbes === 0 || undefined,
         passphraseChange: this.#context.segments.keys?.changeId,
         format: LAYOUT_VERSION,
         sentMs: this.#context.clock.nowMs(),

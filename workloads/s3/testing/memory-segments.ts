@@ -70,6 +70,7 @@ export class MemorySegments implements Segments {
   readonly disks: MemoryDisks;
   /** A test sets this to simulate a passphrase. No data is encrypted. */
   keyCheck: string | undefined;
+  failedProbes: number | undefined;
   /** The gate through which every call passes. */
   gate: SegmentGate = (_call, effect) => Promise.resolve().then(effect);
 

@@ -115,6 +115,8 @@ export interface GatewayEntry {
   readonly sentMs?: number | undefined;
   /** Why the gateway can take no upload; absent if it can. */
   readonly writeProblem?: string | undefined;
+  /** True if its last probe reached a target. */
+  readonly reachesTarget?: true | undefined;
   /** The `spec.passphraseChange` with which the gateway was started. */
   readonly passphraseChange?: string | undefined;
   /** The newest format that the gateway reads; absent if that is 1. */
