@@ -349,6 +349,7 @@ spec:
           expr: |
             max by (name) (leader_election_master_status{name=~"oaas-operator|rawstor-operator"}) == 0
             or max(oaas_gateway_operator_present) == 0
+            or (absent(leader_election_master_status{name="rawstor-operator"}) and on () count(rawstor_ost_capacity_bytes))
           for: 10m
           labels:
             severity: critical

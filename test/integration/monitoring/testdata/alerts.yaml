@@ -220,6 +220,23 @@ tests:
           - labels: '{alertname="RawstorTargetFillsUp"}'
             value: 1
 
+  - name: targets run, but no pod of rawstor-operator does
+    interval: 1m
+    input_series:
+      - series: rawstor_ost_capacity_bytes{namespace="rawstor-system",pod="o"}
+        values: 100x60
+      - series: leader_election_master_status{name="rawstor-operator",pod="y"}
+        values: 1x20 stale
+    promql_expr_test:
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - labels: '{alertname="OaasOperatorAway",name="rawstor-operator"}'
+            value: 1
+
   - name: one schedule has no good backup for hours, another has one every hour
     interval: 1m
     input_series:
