@@ -17,7 +17,8 @@ spec:
     spec:
       serviceAccountName: csi-node
       priorityClassName: system-node-critical
-      terminationGracePeriodSeconds: 30
+      # The driver serves its volumes until their write-backs have ended; a kill would fail them.
+      terminationGracePeriodSeconds: 600
       hostPID: true
       nodeSelector:
         kubernetes.io/os: linux

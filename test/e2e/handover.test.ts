@@ -158,6 +158,42 @@ it("each Job of a chain reads what its predecessor on another node wrote without
   await kube.run("delete", "pvc", "chain", "--timeout=60s");
 });
 
+it("an upgrade of the driver waits for a write-back of over a minute", async () => {
+  await claim(kube, "slow", "64Mi");
+  const script = `set -e; cd /data; until [ -e go ]; do sleep 1; done
+    for name in a b c; do head -c 8m /dev/urandom >$name; done; md5sum a b c`;
+  const writer = { ...podOnClaim("slow", script), ...pinnedTo("node-3"), restartPolicy: "Never" };
+  await apply(kube, "v1/Pod", "slow-write", writer);
+  await kube.run("wait", "pod/slow-write", "--for=condition=Ready", "--timeout=180s");
+  const driver = kube.in("rawstor-csi");
+  const pods = await driver.list("pods", "app.kubernetes.io/name=csi-node");
+  const old = pods.find(({ spec }) => spec?.["nodeName"] === "node-3")?.metadata.name ?? "";
+  const tc = (words: string) => onNode(world, "node-3", "tc", ...words.split(" "));
+  // At this rate 24 MiB take 100 seconds for each copy.
+  await tc("qdisc add dev eth0 root tbf rate 2mbit burst 64kb latency 200ms");
+  try {
+    await kube.run("exec", "slow-write", "--", "touch", "/data/go");
+    const written = await outputOf(kube, "slow-write");
+    await eventually("the write-back to begin", MINUTES_3, async () => {
+      const sentBytes = Number(/Sent (\d+) bytes/.exec(await tc("-s qdisc show dev eth0"))?.[1]);
+      return sentBytes > 2 * 2 ** 20 ? true : undefined;
+    });
+    // A DaemonSet upgrades a node by deleting its pod.
+    const startedAtMs = performance.now();
+    await driver.run("delete", "pod", old, "--wait=false");
+    await eventually("the old driver to end", 3 * MINUTES_3, async () =>
+      (await driver.get("pod", old)) === undefined ? true : undefined,
+    );
+    expect(performance.now() - startedAtMs).toBeGreaterThan(60_000);
+    const reader = { ...podOnClaim("slow", "cd /data; md5sum a b c"), ...pinnedTo("node-1") };
+    expect(await runOnce(kube, "slow-read", reader)).toBe(written);
+  } finally {
+    await tc("qdisc del dev eth0 root");
+  }
+  await driver.run("rollout", "status", "daemonset/csi-node", "--timeout=120s");
+  await kube.run("delete", "pod/slow-write", "pod/slow-read", "pvc/slow", "--timeout=90s");
+}, 900_000);
+
 it("eight claims are mounted at once, and unmounted at once for another node", async () => {
   const names = Array.from({ length: 8 }, (_, index) => `many-${index}`);
   for (const name of names) await claim(kube, name, "16Mi");

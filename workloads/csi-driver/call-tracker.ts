@@ -1,6 +1,5 @@
 // The CSI calls that a driver is working on. A call goes on when its caller has hung up, so closing
 // the server does not end it.
-import { setTimeout as sleep } from "node:timers/promises";
 
 type Handler = (request: never, context: never) => Promise<unknown>;
 
@@ -24,8 +23,8 @@ export class CallTracker {
     return { ...handlers, ...tracked };
   }
 
-  /** Resolves when the calls that run now have ended, or after `limitMs`. */
-  async ended(limitMs: number): Promise<void> {
-    await Promise.race([Promise.allSettled(this.#running), sleep(limitMs, 0, { ref: false })]);
+  /** Resolves when the calls that run now have ended. */
+  async ended(): Promise<void> {
+    await Promise.allSettled(this.#running);
   }
 }

@@ -21,7 +21,8 @@ import { rawstorVolumes } from "./controller/rawstor-volumes.ts";
 import { controllerService } from "./controller/service.ts";
 import { watchShortages } from "./controller/shortage.ts";
 import { SnapshotScheduler } from "./controller/snapshot-scheduler.ts";
-import { abortGuarded, useWatchdog } from "./device/exit-guard.ts";
+import { abortGuarded, guardedProgress, useWatchdog } from "./device/exit-guard.ts";
+import { EXIT_WAIT_MS, ExitWait, IDLE_MS } from "./device/exit-wait.ts";
 import { WatchdogClient, watchdogSocket } from "./device/watchdog.ts";
 import { identityService } from "./identity.ts";
 import { KeeperClient } from "./keeper/client.ts";
@@ -34,10 +35,8 @@ import { addPart } from "./services.ts";
 import { mdsOfCluster, openSource } from "./source.ts";
 
 const CALLS_END_MS = 5000;
-/** How long a node's driver goes on serving its volumes for mounts and unmounts that still run. */
-const MOUNTS_END_MS = 15_000;
 /** No sync is started with less time left, because an unfinished one fails its volume. */
-const WRITE_BACK_MIN_MS = 5000;
+const WRITE_BACK_MIN_MS = EXIT_WAIT_MS / 2;
 const ABORTED_END_MS = 2000;
 
 /** The services that the driver offers, and its sockets. */
@@ -126,22 +125,20 @@ async function serve(
       return waiting.length === 0 ? undefined : `adopting ${waiting.join(", ")}`;
     },
     close: async () => {
-      const untilMs = performance.now() + MOUNTS_END_MS;
+      const wait = new ExitWait(guardedProgress);
       for (const stop of stops) stop();
       volumes?.endLimits();
-      await Promise.all([
+      const [hasEnded] = await Promise.all([
+        wait.for(Promise.all([calls.ended(), volumes?.snapshotSyncs.stop(), stopUnstaging?.()])),
         registration?.close(CALLS_END_MS),
-        server.close(volumes === undefined ? CALLS_END_MS : MOUNTS_END_MS),
-        calls.ended(MOUNTS_END_MS),
-        volumes && isDoneWithin(MOUNTS_END_MS, volumes.snapshotSyncs.stop()),
-        stopUnstaging && isDoneWithin(MOUNTS_END_MS, stopUnstaging()),
+        server.close(volumes === undefined ? CALLS_END_MS : IDLE_MS),
       ]);
       // Write back only after the calls have ended: an open sync would make their unmount fail.
-      const leftMs = untilMs - performance.now();
-      if (leftMs >= WRITE_BACK_MIN_MS) await volumes?.writeBack(leftMs);
+      const maySync = hasEnded && wait.leftMs >= WRITE_BACK_MIN_MS;
+      if (maySync && volumes !== undefined) await wait.for(volumes.writeBack());
       const aborted = abortGuarded(log);
       await volumes?.abandon(aborted);
-      await calls.ended(ABORTED_END_MS);
+      await isDoneWithin(ABORTED_END_MS, calls.ended());
       await volumes?.leave();
     },
   };

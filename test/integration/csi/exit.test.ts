@@ -1,11 +1,13 @@
 // Tests that the real driver exits when it must, and only then. Needs root, /dev/fuse and loop
 // devices.
 import { execFile, type ChildProcess } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { connect, createServer, type AddressInfo, type Server } from "node:net";
 import { join } from "node:path";
+import { Transform } from "node:stream";
 import { promisify } from "node:util";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
@@ -14,6 +16,7 @@ import { Node, VolumeCapability_AccessMode_Mode as Mode } from "#api/gen/csi_pb.
 import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { publishedVolumes } from "#workloads/csi-driver/controller/published.ts";
+import { IDLE_MS } from "#workloads/csi-driver/device/exit-wait.ts";
 import { mountAt } from "#workloads/csi-driver/node/mount-table.ts";
 import { createGrpcClient, type GrpcClient } from "#workloads/platform/grpc/index.ts";
 
@@ -41,6 +44,8 @@ describe("a driver with a mounted volume", () => {
   let relay: Server;
   /** The target is stopped as soon as this text is sent to it. */
   let stopAt: string | undefined;
+  /** While this is set, the relay passes on only so many bytes a second. */
+  let bytesPerSecond: number | undefined;
   let driver: ChildProcess;
   let client: GrpcClient<typeof Node>;
   let volume: { readonly volumeId: string; readonly stagingTargetPath: string };
@@ -74,7 +79,16 @@ describe("a driver with a mounted volume", () => {
         stopAt = undefined;
         target.kill("SIGSTOP");
       });
-      near.on("error", () => far.destroy()).pipe(far);
+      const throttle = new Transform({
+        transform(chunk: Buffer, _encoding, done) {
+          if (bytesPerSecond === undefined) done(null, chunk);
+          else setTimeout(done, (1000 * chunk.length) / bytesPerSecond, null, chunk);
+        },
+      });
+      near
+        .on("error", () => far.destroy())
+        .pipe(throttle)
+        .pipe(far);
       far.on("error", () => near.destroy()).pipe(near);
     });
     await once(relay.listen(0, "127.0.0.1"), "listening");
@@ -149,6 +163,19 @@ describe("a driver with a mounted volume", () => {
     expect(found).toBe("<written back>");
   });
 
+  it("finishes a slow write-back after SIGTERM", async () => {
+    const [path, content] = [`${volume.stagingTargetPath}/slow`, randomBytes(2 << 20)];
+    await writeFile(path, content);
+    bytesPerSecond = (1000 * content.length) / (1.5 * IDLE_MS);
+    await expect(client.nodeUnstageVolume(volume, { timeoutMs: 500 })).rejects.toThrow();
+    client.close();
+    await end(driver, "SIGTERM");
+    bytesPerSecond = undefined;
+    expect(await mountAt(volume.stagingTargetPath)).toBeUndefined();
+    await startAndStage();
+    expect(content.equals(await readFile(path))).toBe(true);
+  }, 120_000);
+
   it("exits after SIGKILL during an unmount, and keeps what was synced", async () => {
     await beginUnmount("not synced");
     driver.kill("SIGKILL");
@@ -158,7 +185,7 @@ describe("a driver with a mounted volume", () => {
     expect(await readFile(`${volume.stagingTargetPath}/synced`, "utf8")).toBe("kept");
   });
 
-  it("leaves a write-back that outlasts SIGTERM to the next driver, which reports it", async () => {
+  it("leaves a write-back that stalls after SIGTERM to the next driver, which reports it", async () => {
     await beginUnmount("aborted");
     await end(driver, "SIGTERM");
     target.kill("SIGCONT");
@@ -170,7 +197,7 @@ describe("a driver with a mounted volume", () => {
       /cached writes may be lost: the driver had to exit/,
     );
     await client.nodeUnstageVolume(volume, PATIENT);
-  }, 90_000);
+  }, 150_000);
 
   it("unstages a volume that no pod has had for --unused-seconds", async () => {
     client.close();

@@ -298,9 +298,8 @@ export class NodeVolumes {
   }
 
   /** Writes back the file systems that no pod uses: the node may be shutting down. */
-  async writeBack(limitMs: number): Promise<void> {
-    const all = this.#served().map((one) => writeBackUnused(one, this.#options.log));
-    await isDoneWithin(limitMs, Promise.all(all));
+  async writeBack(): Promise<void> {
+    await Promise.all(this.#served().map((one) => writeBackUnused(one, this.#options.log)));
   }
 
   /** Stops detaching volumes, and leaves the aborted devices for the next driver to report. */
