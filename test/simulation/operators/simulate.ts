@@ -8,6 +8,7 @@ import { burstSimulation } from "./bursts.ts";
 import { correctionSimulation } from "./corrections/simulation.ts";
 import { moveSimulation } from "./moves.ts";
 import { oaasSimulation } from "./oaas.ts";
+import { gitSimulation } from "./rawstor/git.ts";
 import { rawstorSimulation } from "./rawstor/rawstor.ts";
 import { oaasSieve, rawstorSieve } from "./sieve.ts";
 
@@ -29,6 +30,8 @@ const RAWSTOR_SHARE = 12;
 /** The number of seeds out of twenty whose users commit in bursts. */
 const BURST_SHARE = 3;
 const RAWSTOR_STEPS = 5;
+/** This many of those seeds edit volumes, buckets and targets in bursts. */
+const GIT_SHARE = 1;
 const BIG_STEPS = 20;
 /** One in this many seeds is a big one. */
 const BIG_EVERY = 200;
@@ -80,6 +83,9 @@ export function simulate(options: RunOptions): Promise<SimulationReport> {
   if (seed % CORRECTION_EVERY === 0) return run(correctionSimulation({ ...common, ...options }));
   if (seed % SHARES < RAWSTOR_SHARE) {
     if (isSieved) return rawstorSieve({ ...common, ...options });
+    if (seed % SHARES >= RAWSTOR_SHARE - GIT_SHARE) {
+      return run(gitSimulation({ ...common, ...options }));
+    }
     return run(rawstorSimulation({ steps: RAWSTOR_STEPS, ...common, ...options }));
   }
   const isInMemory = seed % MEMORY_EVERY === 0;

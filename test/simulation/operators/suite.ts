@@ -4,6 +4,8 @@ import { BUGS } from "./bugs.ts";
 import { CORRECTION_BUGS } from "./corrections/bugs.ts";
 import { correctionSimulation } from "./corrections/simulation.ts";
 import { oaasSimulation } from "./oaas.ts";
+import { RAWSTOR_BUGS } from "./rawstor/bugs.ts";
+import { gitSimulation } from "./rawstor/git.ts";
 import { simulate } from "./simulate.ts";
 import { simulate as run } from "#controllers/runtime/testing/index.ts";
 
@@ -37,12 +39,19 @@ export const suite: Suite = {
     "watch-silence": 40,
     "watch-unobserved": 40,
   },
-  async runSeed({ bug: name, ...options }: SeedOptions) {
-    if (name === undefined) return simulate(options);
+  async runSeed({ bug: name, story, ...options }: SeedOptions) {
+    if (name === undefined) {
+      return story === "git" ? run(gitSimulation(options)) : simulate(options);
+    }
+    const old = RAWSTOR_BUGS.find((one) => one.name === name);
+    if (old !== undefined) {
+      return run(gitSimulation({ ...options, sabotage: old.sabotage, stopAt: old.caughtBy }));
+    }
     const bugs = [...BUGS, ...CORRECTION_BUGS];
     const bug = bugs.find((one) => one.name === name);
     if (bug === undefined) {
-      throw new Error(`no such bug; there are: ${bugs.map((one) => one.name).join("; ")}`);
+      const names = [...bugs, ...RAWSTOR_BUGS].map((one) => one.name);
+      throw new Error(`no such bug; there are: ${names.join("; ")}`);
     }
     const { script, sabotage, caughtBy: stopAt } = bug;
     if (CORRECTION_BUGS.includes(bug)) return run(correctionSimulation({ ...options, sabotage }));

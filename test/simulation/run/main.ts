@@ -44,12 +44,14 @@ const command = new Command("sim")
   .option("--trace", "print every request of --seed", false)
   .option("--release <revision>", "calls: run the programs of this commit")
   .option("--upgrade", "calls: upgrade from --release during each seed", false)
-  .option("--story <name>", "calls: run a written plan instead of random ones")
+  .option("--story <name>", "calls: run a written plan; operators: git runs only that world")
   .option("--shrink", "calls: trace the smallest program with which --seed fails", false)
   .parse();
 const [name = ""] = command.args;
 const flags = command.opts<Flags>();
-if (name !== "calls" && ((flags.release ?? flags.story) !== undefined || flags.shrink)) {
+const isGitStory = name === "operators" && flags.story === "git";
+const asked = flags.release ?? (isGitStory ? undefined : flags.story);
+if (name !== "calls" && (asked !== undefined || flags.shrink)) {
   command.error("only the simulation calls takes --release, --story and --shrink");
 }
 if (flags.upgrade && flags.release === undefined) command.error("--upgrade needs --release");

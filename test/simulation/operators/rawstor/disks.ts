@@ -84,9 +84,9 @@ export class Disks {
       ...superblock,
       formatVersion: 1,
       state: "Serving",
-      capacityBytes: 1_000,
+      capacityBytes: 2 ** 30,
       usedBytes: objects,
-      availableBytes: 900,
+      availableBytes: 2 ** 29,
       objects,
       lastErrors: [],
       ...(closedFor === undefined ? {} : { closedFor }),
@@ -197,7 +197,8 @@ export class Disks {
   #run(pod: Live<Pod>): void {
     if (pod.status?.phase === "Running" && isReady(pod)) return;
     const path = this.pathOf(pod);
-    if (path === undefined) return;
+    // The kubelet cannot mount a folder that does not exist.
+    if (path === undefined || path.endsWith("/missing")) return;
     const refusal = this.#open(path, pod);
     if (refusal === undefined) {
       this.#addresses += 1;

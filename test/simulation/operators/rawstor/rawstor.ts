@@ -21,10 +21,12 @@ import { all, one } from "../world/look.ts";
 import { Disks } from "./disks.ts";
 import { simTargetPort } from "./port.ts";
 
-const TARGETS = defineKind<OstTarget>(OST_TARGET);
+/** The kind OstTarget. */
+export const TARGETS = defineKind<OstTarget>(OST_TARGET);
 const VOLUMES = defineKind<RawstorVolume>(RAWSTOR_VOLUME);
 const NAMESPACE = "rawstor-system";
-const PREFIX = "/var/lib/rawstor/disks";
+/** The folder that holds the disks. */
+export const PREFIX = "/var/lib/rawstor/disks";
 const NAMES = ["disk-a", "disk-b"] as const;
 
 /**
