@@ -21,8 +21,8 @@ import { rawstorVolumes } from "./controller/rawstor-volumes.ts";
 import { controllerService } from "./controller/service.ts";
 import { watchShortages } from "./controller/shortage.ts";
 import { SnapshotScheduler } from "./controller/snapshot-scheduler.ts";
-import { abortGuarded, guardedProgress, useWatchdog } from "./device/exit-guard.ts";
-import { EXIT_WAIT_MS, ExitWait, IDLE_MS } from "./device/exit-wait.ts";
+import { abortGuarded, isGuarding, useWatchdog } from "./device/exit-guard.ts";
+import { ExitWait, IDLE_MS } from "./device/exit-wait.ts";
 import { WatchdogClient, watchdogSocket } from "./device/watchdog.ts";
 import { identityService } from "./identity.ts";
 import { KeeperClient } from "./keeper/client.ts";
@@ -35,8 +35,6 @@ import { addPart } from "./services.ts";
 import { mdsOfCluster, openSource } from "./source.ts";
 
 const CALLS_END_MS = 5000;
-/** No sync is started with less time left, because an unfinished one fails its volume. */
-const WRITE_BACK_MIN_MS = EXIT_WAIT_MS / 2;
 const ABORTED_END_MS = 2000;
 
 /** The services that the driver offers, and its sockets. */
@@ -49,6 +47,8 @@ export interface DriverOptions {
   readonly registry?: string | undefined;
   /** A volume that no pod has used for this long is unstaged. */
   readonly unusedSeconds: number;
+  /** How long `close` waits for mounts, unmounts and write-backs. */
+  readonly exitSeconds: number;
   readonly log: Logger;
   readonly metrics: Registry;
   /** The environment of the process, which names the API server. */
@@ -125,7 +125,8 @@ async function serve(
       return waiting.length === 0 ? undefined : `adopting ${waiting.join(", ")}`;
     },
     close: async () => {
-      const wait = new ExitWait(guardedProgress);
+      const limitMs = options.exitSeconds * 1000;
+      const wait = new ExitWait(limitMs, isGuarding);
       for (const stop of stops) stop();
       volumes?.endLimits();
       const [hasEnded] = await Promise.all([
@@ -134,7 +135,8 @@ async function serve(
         server.close(volumes === undefined ? CALLS_END_MS : IDLE_MS),
       ]);
       // Write back only after the calls have ended: an open sync would make their unmount fail.
-      const maySync = hasEnded && wait.leftMs >= WRITE_BACK_MIN_MS;
+      // No sync begins late, because an unfinished one fails its volume.
+      const maySync = hasEnded && wait.leftMs >= limitMs / 2;
       if (maySync && volumes !== undefined) await wait.for(volumes.writeBack());
       const aborted = abortGuarded(log);
       await volumes?.abandon(aborted);

@@ -14,15 +14,13 @@ import {
 } from "#workloads/platform/kernel/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
-import { EXIT_WAIT_MS } from "./device/exit-wait.ts";
 import { startWatchdog, watchdogSocket } from "./device/watchdog.ts";
 import type { RunningDriver } from "./driver.ts";
 import { startKeeper } from "./keeper/keeper.ts";
 import { parseCommandLine, type CsiOptions } from "./options.ts";
 
-/** The time limits of the shutdown, below the grace periods in config/csi. */
+/** The time limit of the shutdown, after the wait for write-backs; Kubernetes allows 30 s. */
 const END_MS = 25_000;
-const NODE_END_MS = EXIT_WAIT_MS + END_MS;
 /** A mount holds a thread for as long as its volume waits, which must not hold up other mounts. */
 const POOL_THREADS = 64;
 
@@ -63,7 +61,8 @@ async function run(config: CsiOptions): Promise<void> {
     await serveHealth(config, log, metrics, () => notReady());
     const starting = start(config, log, metrics);
     const steps = starting.then((running) => [{ name: service, run: () => running.close() }]);
-    exitOnSignal({ steps, boundMs: servesDevices(config) ? NODE_END_MS : END_MS, log });
+    const waitMs = servesDevices(config) ? config.exitSeconds * 1000 : 0;
+    exitOnSignal({ steps, boundMs: waitMs + END_MS, log });
     ({ notReady } = await starting);
     if (servesDevices(config) && !isIoFlusher()) {
       log.warn("no CAP_SYS_RESOURCE: short of memory, mounted volumes and this process may block");

@@ -6,6 +6,8 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import { ANY_HOST } from "#api/base/index.ts";
 import { CSI_ABSENCE_SECONDS, CSI_DRIVER_NAME, csiPaths } from "#api/workload/rawstor/csi.ts";
 
+import { EXIT_WAIT_SECONDS } from "./device/exit-wait.ts";
+
 /** The modes in which the program can run. */
 export const MODES = ["controller", "node", "all", "keeper"] as const;
 /** One of {@link MODES}. */
@@ -21,6 +23,7 @@ export interface CsiOptions {
   readonly registry?: string;
   readonly absenceSeconds: string;
   readonly unusedSeconds: number;
+  readonly exitSeconds: number;
   readonly healthListen?: { readonly host: string; readonly port: number };
 }
 
@@ -56,6 +59,12 @@ export function parseCommandLine(args: readonly string[]): CsiOptions {
       "node: a volume that no pod has had for so long is unstaged",
       parseSeconds,
       120,
+    )
+    .option(
+      "--exit-seconds <count>",
+      "node: how long an exit waits for write-backs; keep it 30 below the pod's grace period",
+      parseSeconds,
+      EXIT_WAIT_SECONDS,
     )
     .parse(args, { from: "user" })
     .opts<Flags>();

@@ -185,7 +185,10 @@ describe("a driver with a mounted volume", () => {
     expect(await readFile(`${volume.stagingTargetPath}/synced`, "utf8")).toBe("kept");
   });
 
-  it("leaves a write-back that stalls after SIGTERM to the next driver, which reports it", async () => {
+  it("leaves a write-back that outlasts --exit-seconds to the next driver, which reports it", async () => {
+    client.close();
+    await end(driver, "SIGTERM");
+    await startAndStage(["--exit-seconds=3"]);
     await beginUnmount("aborted");
     await end(driver, "SIGTERM");
     target.kill("SIGCONT");
@@ -197,7 +200,7 @@ describe("a driver with a mounted volume", () => {
       /cached writes may be lost: the driver had to exit/,
     );
     await client.nodeUnstageVolume(volume, PATIENT);
-  }, 150_000);
+  }, 90_000);
 
   it("unstages a volume that no pod has had for --unused-seconds", async () => {
     client.close();

@@ -192,7 +192,7 @@ async function grow(kube: KubeClient, volumeId: string, sizeBytes: number): Prom
   }
   const known = knownOf(volume);
   if (known.sizeBytes < sizeBytes) {
-    // `spec.size` cannot be lowered again. OUT_OF_RANGE makes the resizer accept a smaller request.
+    // Check the room first, because OUT_OF_RANGE makes the resizer accept a smaller request.
     const maps = map === undefined ? [] : await readStripeMaps(kube, map);
     const targets = await listTargets(kube);
     const lack = missingGrowth(

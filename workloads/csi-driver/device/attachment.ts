@@ -142,7 +142,7 @@ export class Attachment {
   guarded<T>(use: () => Promise<T>): Promise<T> {
     const abort = this.#abort;
     if (abort === undefined) return use();
-    const running = guarded({ abort, name: this.name, answered: () => this.#server.answered }, use);
+    const running = guarded({ abort, name: this.name }, use);
     this.#guardsEnded = Promise.allSettled([this.#guardsEnded, running]).then(() => undefined);
     return running;
   }

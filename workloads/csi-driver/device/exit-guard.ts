@@ -9,10 +9,7 @@ import type { Logger } from "#api/base/index.ts";
 
 import type { Guarded, WatchdogClient } from "./watchdog.ts";
 
-/** A volume, with the number of requests that it has answered so far. */
-export type Advancing = Guarded & { readonly answered: () => number };
-
-const running = new Set<Advancing>();
+const running = new Set<Guarded>();
 let watchdog: WatchdogClient | undefined;
 
 /** From now on, reports the guarded operations of this process to `client`. */
@@ -24,7 +21,7 @@ export function useWatchdog(client: WatchdogClient): void {
  * Runs `use`, an operation that waits for the I/O of `volume`, and registers it so that it can be
  * aborted.
  */
-export async function guarded<T>(volume: Advancing, use: () => Promise<T>): Promise<T> {
+export async function guarded<T>(volume: Guarded, use: () => Promise<T>): Promise<T> {
   running.add(volume);
   const end = await watchdog?.begin(volume);
   try {
@@ -35,10 +32,9 @@ export async function guarded<T>(volume: Advancing, use: () => Promise<T>): Prom
   }
 }
 
-/** A number that changes whenever a running operation advances; undefined if none runs. */
-export function guardedProgress(): number | undefined {
-  if (running.size === 0) return undefined;
-  return [...running].reduce((sum, { answered }) => sum + answered(), 0);
+/** Whether a guarded operation runs. */
+export function isGuarding(): boolean {
+  return running.size > 0;
 }
 
 /** Fails the volumes of all running operations, which then end. Returns their names. */

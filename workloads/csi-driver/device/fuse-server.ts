@@ -62,7 +62,6 @@ export class FuseServer {
   readonly #waiting: (() => void)[] = [];
   #running = 0;
   #runningBytes = 0;
-  #answered = 0;
   #failure: string | undefined;
   #stopped = false;
   #features: KernelFeatures | undefined;
@@ -86,11 +85,6 @@ export class FuseServer {
   /** Why the device has failed, which is final; undefined while it works. */
   get failure(): string | undefined {
     return this.#failure;
-  }
-
-  /** The number of requests that the device has answered. */
-  get answered(): number {
-    return this.#answered;
   }
 
   /** Resolves when the kernel has ended the file system. */
@@ -223,7 +217,6 @@ export class FuseServer {
       this.#options.log.error("lost a reply", { error: errorMessage(cause) });
     }
     const bytes = payloadBytes(slot);
-    this.#answered += 1;
     this.#running -= 1;
     this.#runningBytes -= bytes;
     this.#memory.release(bytes);
