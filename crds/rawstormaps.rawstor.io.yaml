@@ -489,8 +489,7 @@ spec:
                     - node
                     - number
                 selector:
-                  description: "Targets that retained data may use: the selector of its last RawstorVolume. Default:
-                    all."
+                  description: "Targets that it may use: the selector of its last RawstorVolume. Default: all."
                   type: object
                   properties:
                     matchExpressions:

@@ -462,6 +462,13 @@ spec:
                   description: Where the export answers, host:port.
                   type: string
                   maxLength: 260
+                expiredPromotion:
+                  description: The value of annotation rawstor.io/promote-copy, once its outage is over. It has no
+                    effect.
+                  type: string
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                  minLength: 1
+                  maxLength: 253
                 exportSecret:
                   description: Secret in this namespace with the export's pre-shared key, as entry keys.psk.
                   type: string

@@ -36,17 +36,19 @@ export const MAPS_BY_NODE: Index<RawstorMap> = {
 };
 
 /**
- * Maps by NAMESPACE/NAME of their RawstorVolume. A retained map has its former name, in the
- * namespace that may adopt it. Of a striped volume, only stripe 0 is listed.
+ * Maps by NAMESPACE/NAME of their RawstorVolume, and of its former ones. Those of a retained map
+ * count in the namespace that may adopt it. Of a striped volume, only stripe 0 is listed.
  */
 export const MAPS_BY_OWNER: Index<RawstorMap> = {
   kind: MAP,
   name: "owner",
   values: ({ metadata: { annotations = {} }, spec }) => {
     const namespace = spec.volume?.namespace ?? annotations[ANNOTATIONS.adoptableBy];
-    const name = spec.volume?.name ?? annotations[ANNOTATIONS.formerName];
-    const isListed = namespace !== undefined && name !== undefined && !isLaterStripe(spec);
-    return isListed ? [`${namespace}/${name}`] : [];
+    if (namespace === undefined || isLaterStripe(spec)) return [];
+    const names = [spec.volume?.name, ...(annotations[ANNOTATIONS.formerName]?.split(",") ?? [])];
+    return [...new Set(names)].flatMap((name) =>
+      name === undefined ? [] : `${namespace}/${name}`,
+    );
   },
 };
 

@@ -69,7 +69,12 @@ function namesakesOf(volume: ObservedVolume, reader: Reader): NonNullable<Observ
   return lookUp(reader, MAPS_BY_OWNER, `${namespace}/${name}`)
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .filter(({ metadata }) => metadata.name !== volumeIdOf(volume))
-    .map(({ metadata, spec }) => ({ id: metadata.name, ownerUid: spec.volume?.uid }));
+    .map(({ metadata, spec: { volume: owner } }) => {
+      const user = owner && reader.get(VOLUME, { namespace, name: owner.name })?.metadata;
+      const isInUse = user?.uid === owner?.uid && user?.deletionTimestamp === undefined;
+      const renamedTo = isInUse && user?.name !== name ? user?.name : undefined;
+      return { id: metadata.name, ownerUid: owner?.uid, renamedTo };
+    });
 }
 
 function neededByOf(volume: ObservedVolume, reader: Reader): string | undefined {

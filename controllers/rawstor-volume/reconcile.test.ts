@@ -116,7 +116,7 @@ class World {
   }
 
   /** Sets the annotation with which a user promotes a copy. */
-  promote(target: string): void {
+  promote(target: string | null): void {
     const key = { namespace: "default", name: "v" };
     const annotations = { "rawstor.io/promote-copy": target };
     this.server.userPatch(RAWSTOR_VOLUME, key, { metadata: { annotations } });
@@ -444,8 +444,9 @@ it("a copy that lacks writes counts only if a user names it and the other one is
   await world.volumeOnTwo();
   await world.change({ kind: "made" });
   await world.change({ kind: "open", holder: "h", node: "n" });
-  world.promote("a");
   world.target("bb", 10 * GIB, {}, false);
+  await world.clock.advance(1_000);
+  world.promote("a");
   await world.clock.advance(5_000);
   const current = () => copiesIn(world.map().spec, "Current").map(({ target }) => target);
   expect(current()).toHaveLength(2);
@@ -459,6 +460,7 @@ it("a copy that lacks writes counts only if a user names it and the other one is
 it("a stale copy is taken only when the current ones are gone and a user names it", async () => {
   await world.volumeOnTwo();
   await world.change({ kind: "made" });
+  await world.disk("a", "first");
   await world.change({ kind: "open", holder: "h", node: "n" });
   await world.change({ kind: "leave-out", holder: "h", target: "a" });
   world.promote("a");
@@ -470,6 +472,96 @@ it("a stale copy is taken only when the current ones are gone and a user names i
   expect(stateOfA()).toBe("Current");
   expect(world.map().spec.lease).toBeUndefined();
 });
+
+it("an annotation that stays in Git promotes nothing in a later outage", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  await world.disk("a", "first");
+  world.promote("a");
+  await world.change({ kind: "open", holder: "h", node: "n" });
+  await world.change({ kind: "leave-out", holder: "h", target: "a" });
+  world.target("bb", 10 * GIB, {}, false);
+  await world.clock.advance(60_000);
+  const current = () => copiesIn(world.map().spec, "Current").map(({ target }) => target);
+  expect(current()).toEqual(["bb"]);
+  expect(world.message("Ready")).toContain("promote-copy is older than this outage");
+  for (const value of [null, "a"]) {
+    world.promote(value);
+    await world.clock.advance(5_000);
+  }
+  expect(current()).toEqual(["a"]);
+});
+
+it("a copy that was never filled is not promoted without an acceptance", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  await world.change({ kind: "add", copy: { target: "ccc", address: "10.0.0.3:7777" } });
+  world.target("ccc", 10 * GIB);
+  for (const name of ["a", "bb"]) world.target(name, 10 * GIB, {}, false);
+  world.promote("ccc");
+  await world.clock.advance(5_000);
+  expect(copiesIn(world.map().spec, "Current")).toHaveLength(2);
+  expect(world.message("Ready")).toContain("the copy on ccc is incomplete or empty");
+});
+
+it("a volume whose targets are all removed is Lost", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  for (const name of ["a", "bb"]) world.server.userDelete(OST_TARGET, { namespace: "", name });
+  await world.clock.advance(20_000);
+  expect(world.seen().conditions).toContain("Ready=False Lost");
+});
+
+it("a growth that is withdrawn too late does not stop the healing", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  await world.change({ kind: "open", holder: "h", node: "n" });
+  await world.change({ kind: "grown", holder: "h", sizeBytes: 2 * GIB });
+  world.target("ccc", 10 * GIB);
+  world.server.userDelete(OST_TARGET, { namespace: "", name: "a" });
+  await world.clock.advance(900_000);
+  expect(world.map().spec.copies.map(({ target }) => target)).toContain("ccc");
+  expect(world.seen().status?.size).toBe("2Gi");
+});
+
+it("a map follows the selector of its volume, which may go without its finalizer", async () => {
+  await world.volumeOnTwo();
+  const selector = { matchLabels: { pool: "eu" } };
+  world.volume({ policy: { selector } });
+  await world.clock.advance(5_000);
+  expect(world.map().spec.selector).toEqual(selector);
+  world.volume({});
+  await world.clock.advance(5_000);
+  expect(world.map().spec).not.toHaveProperty("selector");
+});
+
+it("a snapshot can be restored under the name of a retained volume", async () => {
+  await world.volumeOnTwo();
+  await world.retain();
+  world.volume({ source: { snapshotId: "0190aaaa-bbbb-7ccc-8ddd-000000000001" } });
+  await world.clock.advance(20_000);
+  expect(world.seen().conditions.join()).not.toContain("RetainedData");
+});
+
+it.each(["deleted", "still there"])(
+  "a reverted rename names the data if the successor is %s",
+  async (how) => {
+    await world.volumeOnTwo();
+    await world.retain();
+    const volumeId = world.map().metadata.name ?? "";
+    world.volume({ volumeId }, "w");
+    await world.clock.advance(10_000);
+    if (how === "deleted")
+      world.server.userDelete(RAWSTOR_VOLUME, { namespace: "default", name: "w" });
+    world.volume({});
+    await world.clock.advance(20_000);
+    expect(world.server.readAll(MAPS)).toHaveLength(how === "deleted" ? 1 : 2);
+    const told = JSON.stringify(world.server.readAll(KINDS.Event));
+    expect(told).toMatch(
+      new RegExp(`earlier volume of this name is (kept in )?RawstorMap ${volumeId}`),
+    );
+  },
+);
 
 it("the status counts the snapshots that the promotion of a stale copy would lose", async () => {
   await world.volumeOnTwo();

@@ -3,6 +3,7 @@ import type { Node, PersistentVolume, Pod } from "kubernetes-types/core/v1.js";
 
 import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS } from "#api/meta/index.ts";
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import { present } from "#controllers/objects/index.ts";
 import type { AnyController, EventDraft, StatusDraft } from "#controllers/runtime/index.ts";
 import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
@@ -28,7 +29,8 @@ import { exportNamespaceOf } from "./plan/export.ts";
 import { keptDataWarnings } from "./plan/finalize.ts";
 import { begunMoveOf } from "./plan/moves/plan.ts";
 import type { Observed, VolumeCall, VolumeDefaults, VolumePlan } from "./plan/plan.ts";
-import { shownOf } from "./plan/plan.ts";
+import { renamedDataWarnings, shownOf } from "./plan/plan.ts";
+import { expiredPromotionOf } from "./plan/promotion.ts";
 import { planSource } from "./plan/source.ts";
 import { planVolume } from "./plan/stripes.ts";
 import { finalizeWithExport, planWithExport } from "./plan/with-export.ts";
@@ -60,8 +62,14 @@ function statusOf(observed: Observed, plan: VolumePlan): StatusDraft<VolumeField
     observed,
     withExportStatus(observed, withRevertStatus(observed, ofData)),
   );
-  const more = [...keptDataWarnings(observed), ...redundancyEvents(observed, status.conditions)];
-  return { ...status, events: [...status.events, ...more] };
+  const events = [
+    ...status.events,
+    ...keptDataWarnings(observed),
+    ...renamedDataWarnings(observed),
+    ...redundancyEvents(observed, status.conditions),
+  ];
+  const promotion = present({ expiredPromotion: expiredPromotionOf(observed) });
+  return { ...status, fields: { ...status.fields, ...promotion }, events };
 }
 
 /** The controller of RawstorVolume. `port` changes maps. */

@@ -17,10 +17,10 @@ import { canonicalQuantity, present, warningsOf, sizeText } from "#controllers/o
 
 import { damageText } from "./plan/damage-text.ts";
 import { fullTargets, leastFree } from "./plan/full-disks.ts";
-import { spreadCount } from "./plan/kept-copies.ts";
+import { servedCopies, spreadCount } from "./plan/kept-copies.ts";
 import { outageOf } from "./plan/outage.ts";
 import type { Observed, ObservedMap, VolumePlan } from "./plan/plan.ts";
-import { DATA_DELETED, servedCopies, volumeIdOf, wasAllocated } from "./plan/plan.ts";
+import { DATA_DELETED, volumeIdOf, wasAllocated } from "./plan/plan.ts";
 import { suspectRangesOf } from "./plan/suspect-ranges.ts";
 
 /** The status fields, without those that the framework adds. */

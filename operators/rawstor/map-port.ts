@@ -19,6 +19,8 @@ const MAPS = defineKind<RawstorMap>(RAWSTOR_MAP);
 const fieldManager = FIELD_MANAGERS.rawstorVolume;
 /** The number of compare-and-swap attempts. After that the pass fails and is retried later. */
 const ATTEMPTS = 5;
+/** A map remembers several names, because Git may take a rename back. */
+const FORMER_NAMES_MAX = 8;
 
 /** The error for a change that the map does not allow. */
 class MapRefusedError extends PlatformError {
@@ -29,10 +31,12 @@ class MapRefusedError extends PlatformError {
 /** The map's metadata after a change. Disowning records the former owner in the same write. */
 function metadataAfter({ metadata, spec }: Live<RawstorMap>, change: MapChange): Live["metadata"] {
   if (change.kind !== "disown" || spec.volume === undefined) return metadata;
+  const earlier = metadata.annotations?.[ANNOTATIONS.formerName]?.split(",") ?? [];
+  const names = [...new Set([spec.volume.name, ...earlier])].slice(0, FORMER_NAMES_MAX);
   const annotations = {
     ...metadata.annotations,
     [ANNOTATIONS.adoptableBy]: spec.volume.namespace,
-    [ANNOTATIONS.formerName]: spec.volume.name,
+    [ANNOTATIONS.formerName]: names.join(","),
   };
   const marks = segmentMarksOf(spec);
   if (marks === undefined) return { ...metadata, annotations };

@@ -110,7 +110,7 @@ export interface RawstorMapSpec {
   readonly revocation?: MapRevocation;
   /** The RawstorVolume that it belongs to. Default: none, its data is retained. */
   readonly volume?: MapVolume;
-  /** Targets that retained data may use: the selector of its last RawstorVolume. Default: all. */
+  /** Targets that it may use: the selector of its last RawstorVolume. Default: all. */
   readonly selector?: LabelSelector;
   /** Clients encrypt the data. Set when the map is created. Default: they do not. */
   readonly encryption?: MapEncryption;

@@ -296,6 +296,8 @@ export interface RawstorVolumeStatus extends StatusBase {
   readonly suspectRanges?: readonly DamagedRange[];
   /** Node that it is attached to. */
   readonly node?: DnsName;
+  /** The value of annotation rawstor.io/promote-copy, once its outage is over. It has no effect. */
+  readonly expiredPromotion?: DnsName;
   /** With policy.locality Preferred: whether that node has a copy. */
   readonly locality?: VolumeLocality;
   /** The copy that moves to another target, or that should and cannot. */

@@ -1,6 +1,7 @@
 // Decides which copies stay when a map has more than its policy asks for. Pure.
 import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 
 import { domainOf, type Place } from "./placement.ts";
 
@@ -55,4 +56,16 @@ function meritsOf(spec: RawstorMapSpec, at: Place | undefined): readonly number[
     Number(at.closed === undefined),
     at.freeBytes / Math.max(1, at.limitBytes ?? at.totalBytes),
   ];
+}
+
+/** Current copies on targets that serve the disk of the copy. */
+export function servedCopies(
+  { places }: { readonly places: readonly Place[] },
+  { spec }: { readonly spec: RawstorMapSpec },
+): readonly MapCopy[] {
+  return copiesIn(spec, "Current").filter(({ target, disk }) => {
+    const found = places.find((one) => one.target === target);
+    if (found === undefined || found.downSinceMs !== undefined) return false;
+    return disk === undefined || disk === found.disk;
+  });
 }

@@ -8,7 +8,8 @@ import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { snapshotsMissingOn } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 
 import type { Place } from "./placement.ts";
-import { awaitsAcceptance, type Observed } from "./plan.ts";
+import type { Observed } from "./plan.ts";
+import { promotionObstacle } from "./promotion.ts";
 
 const RUNBOOK = "docs/runbooks/lost-volume.md";
 
@@ -22,9 +23,8 @@ export function outageOf(
   const current = copiesIn(spec, "Current");
   const names = current.map(({ target }) => target).join(", ");
   const told = `its current copies do not serve: ${names}${waits}`;
-  if (current.length === spec.copies.length) return { reason: REASONS.Unreachable, message: told };
   const isLost = current.every((copy) => isGone(copy, places));
-  const advice = acceptanceAdvice(observed, spec) ?? (isLost ? offerOf(spec, places) : undefined);
+  const advice = promotionObstacle(observed, spec) ?? (isLost ? offerOf(spec, places) : undefined);
   return {
     reason: isLost ? REASONS.Lost : REASONS.Unreachable,
     message: `${told}; ${advice ?? `if their disks are lost for good, see ${RUNBOOK}`}`,
@@ -48,13 +48,4 @@ function offerOf(spec: RawstorMapSpec, places: readonly Place[]): string | undef
   if (whole.length === 0) return undefined;
   const way = `annotation ${ANNOTATIONS.promoteCopy} takes a stale copy (${whole.join(", ")})`;
   return `if they are lost, ${way}`;
-}
-
-function acceptanceAdvice(observed: Observed, spec: RawstorMapSpec): string | undefined {
-  if (!awaitsAcceptance(observed, spec)) return undefined;
-  const target = observed.volume.metadata.annotations?.[ANNOTATIONS.promoteCopy] ?? "";
-  return (
-    `the copy on ${target} may hold a mix of the states before and after a revert; annotation ` +
-    `${ANNOTATIONS.acceptMixedCopy}=${target} promotes it anyway, and it should be reverted again`
-  );
 }

@@ -5,7 +5,6 @@
 import { ANNOTATIONS, LABELS, REASONS } from "#api/meta/index.ts";
 import type {
   EffectiveRawstorVolume,
-  MapCopy,
   MapPolicy,
   MapVolume,
   RawstorMapSpec,
@@ -19,8 +18,7 @@ import { isClaimVolume, isDataDeleted } from "#api/workload/rawstor/claim-volume
 import { creationFeaturesOf } from "#api/workload/rawstor/volume/immutable-volume.ts";
 import type { AttachmentChange } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import type { MakingChange, WantedChange } from "#api/workload/rawstor/volume/volume-map.ts";
-import { copiesIn, newMap } from "#api/workload/rawstor/volume/volume-map.ts";
-import { mayStayMixed } from "#api/workload/rawstor/volume/volume-revert.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { mayShrink, requestSize } from "#api/workload/rawstor/volume/volume-size.ts";
 import type { SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import type { ReaderChange } from "#api/workload/rawstor/volume/volume-source.ts";
@@ -30,7 +28,7 @@ import {
   stripeIdOf,
   volumeBytesOf,
 } from "#api/workload/rawstor/volume/volume-stripes.ts";
-import { parseQuantity, present, sizeText } from "#controllers/objects/index.ts";
+import { parseQuantity, present, sizeText, type Warning } from "#controllers/objects/index.ts";
 
 import { accessChanges, accessOf, accessProblem } from "./access.ts";
 import { planCopies, type Copies, type Timing } from "./copies.ts";
@@ -39,6 +37,7 @@ import { modeProblem, startingCopies, waitsForTargets, withoutOvercommitted } fr
 import type { NodeState } from "./handover.ts";
 import { passphraseChanges } from "./passphrase.ts";
 import type { Place } from "./placement.ts";
+import { promotions } from "./promotion.ts";
 import { layoutProblem } from "./stripe-layout.ts";
 import { placeVolume, type PlacedStripe } from "./stripe-placement.ts";
 
@@ -80,6 +79,14 @@ export interface ObservedSource {
   readonly volumeBytes: number;
 }
 
+/** A map that belongs, or once belonged, to a volume with the same namespace and name. */
+export interface Namesake {
+  readonly id: string;
+  readonly ownerUid: string | undefined;
+  /** The RawstorVolume that has taken the map over under another name, unless it is deleted. */
+  readonly renamedTo?: string | undefined;
+}
+
 /** The state that one reconcile pass has observed. */
 export interface Observed {
   readonly volume: ObservedVolume;
@@ -99,8 +106,8 @@ export interface Observed {
   readonly provisioned?: ProvisionedVolume;
   /** While the volume is being deleted: kind and name of another object that names its map. */
   readonly neededBy?: string;
-  /** The other maps that belong, or last belonged, to a volume of this namespace and name. */
-  readonly namesakes?: readonly { readonly id: string; readonly ownerUid: string | undefined }[];
+  /** The other maps that belong, or once belonged, to a volume of this namespace and name. */
+  readonly namesakes?: readonly Namesake[];
   /** The nodeStageSecretRef of each PersistentVolume that names its map. */
   readonly stageSecrets?: readonly { readonly name?: string; readonly namespace?: string }[];
   /** Whether mds has no Ready pod. */
@@ -277,41 +284,6 @@ export function shownOf(observed: Observed, { refusal }: VolumePlan): Observed {
   return refusal === undefined || isOwn ? observed : mapless;
 }
 
-/** Current copies on targets that serve the disk of the copy. */
-export function servedCopies(
-  { places }: Pick<Observed, "places">,
-  { spec }: Pick<ObservedMap, "spec">,
-): readonly MapCopy[] {
-  return copiesIn(spec, "Current").filter(({ target, disk }) => {
-    const found = places.find((one) => one.target === target);
-    if (found === undefined || found.downSinceMs !== undefined) return false;
-    return disk === undefined || disk === found.disk;
-  });
-}
-
-/**
- * Promotes the copy that a user names in an annotation. This is allowed if all current copies are
- * gone, or if clients cannot continue because the copy lacks writes that only a lost copy had.
- */
-function promotions(observed: Observed, map: ObservedMap): readonly WantedChange[] {
-  const target = observed.volume.metadata.annotations?.[ANNOTATIONS.promoteCopy];
-  const copy = map.spec.copies.find((one) => one.target === target);
-  if (copy === undefined || awaitsAcceptance(observed, map.spec)) return [];
-  const current = copiesIn(map.spec, "Current").length;
-  const served = servedCopies(observed, map).length;
-  const isStuck = map.status?.work?.trouble !== undefined && served < current;
-  const mayCount = copy.state === "Current" ? isStuck : served === 0;
-  return mayCount ? [{ kind: "promote", target: copy.target }] : [];
-}
-
-/** Whether the copy that a user wants to promote may be half reverted, which they must accept. */
-export function awaitsAcceptance({ volume, map: first }: Observed, spec: RawstorMapSpec): boolean {
-  const { annotations = {} } = volume.metadata;
-  const target = annotations[ANNOTATIONS.promoteCopy];
-  if (target === undefined || annotations[ANNOTATIONS.acceptMixedCopy] === target) return false;
-  return mayStayMixed({ ...spec, ...present({ reverts: first?.spec.reverts }) }, target);
-}
-
 /** The volume as the map names it. */
 export function mapVolumeOf({ metadata }: ObservedVolume): MapVolume {
   return { namespace: metadata.namespace ?? "", name: metadata.name, uid: metadata.uid };
@@ -358,6 +330,7 @@ export function createMap(
     policy: policyOf(effectiveRawstorVolume(volume.spec)),
     copies: places.map(({ target, address = "" }) => ({ target, address })),
     volume: mapVolumeOf(volume),
+    ...present({ selector: volume.spec.policy?.selector }),
   });
   const id = stripeIdOf(volumeId, index);
   const features = creationFeaturesOf(effectiveRawstorVolume(volume.spec));
@@ -378,7 +351,11 @@ function changesOf(
     policy.minCopies === spec.policy.minCopies &&
     policy.failureDomain === spec.policy.failureDomain &&
     policy.locality === spec.policy.locality;
-  if (!isSame) wanted.push({ kind: "policy", policy });
+  // The map keeps the selector, which its healing needs if the volume goes without a finalizer.
+  const { selector } = volume.spec.policy ?? {};
+  if (!isSame || JSON.stringify(selector) !== JSON.stringify(spec.selector)) {
+    wanted.push({ kind: "policy", policy, selector });
+  }
   const toBytes = stripeBytesOf(spec.stripe, wantedBytes(volume), spec.stripe?.index ?? 0);
   // A stripe of an adopted volume may be larger already, if its growth was interrupted.
   if (requestSize(spec, toBytes).kind === "changed") wanted.push({ kind: "grow", toBytes });
@@ -434,16 +411,31 @@ export function releasesOf({ volume, map, namesakes = [] }: Observed): readonly 
 /** Refuses to start blank beside the data of an earlier volume of this name. */
 function retainedData({ volume, map, namesakes = [] }: Observed): Problem | undefined {
   const { metadata, spec } = volume;
-  const isNew = map === undefined && spec.volumeId === undefined && !wasAllocated(volume);
+  const isBlank = spec.volumeId === undefined && spec.source === undefined;
+  const isNew = map === undefined && isBlank && !wasAllocated(volume);
   // Programs name the volumes of claims and stores, and find their retained maps themselves.
   const isGenerated = isClaimVolume(metadata) || metadata.labels?.[LABELS.s3Store] !== undefined;
-  const [id, ...more] = namesakes.map((one) => one.id).sort();
-  if (!isNew || isGenerated || id === undefined) return undefined;
-  const others = more.length === 0 ? "" : ` (and in ${more.join(", ")})`;
+  const ids = namesakes.filter(({ renamedTo }) => renamedTo === undefined).map(({ id }) => id);
+  if (!isNew || isGenerated || ids.length === 0) return undefined;
+  const listed = ids.toSorted().join(" or ");
   const message =
-    `the data of an earlier volume of this name is kept in RawstorMap ${id}${others}: adopt it ` +
-    `with "spec.volumeId: ${id}", or use another name for a blank volume`;
+    `the data of an earlier volume of this name is kept in RawstorMap ${listed}: adopt it with ` +
+    `"spec.volumeId: ${ids.length === 1 ? listed : "ID"}", or use another name for a blank volume`;
   return { reason: REASONS.RetainedData, message, isPolled: true };
+}
+
+/** Tells a new, blank volume where the data of a renamed volume of its name is. */
+export function renamedDataWarnings({ volume, map, namesakes = [] }: Observed): readonly Warning[] {
+  const { spec, status } = volume;
+  const isNew = map !== undefined && status?.volumeId === undefined;
+  if (!isNew || spec.volumeId !== undefined || spec.source !== undefined) return [];
+  return namesakes.flatMap(({ id, renamedTo }) => {
+    if (renamedTo === undefined) return [];
+    const message =
+      `it starts blank; the data of an earlier volume of this name is RawstorMap ${id}, which ` +
+      `RawstorVolume ${renamedTo} uses`;
+    return [{ type: "Warning", reason: REASONS.RetainedData, message }];
+  });
 }
 
 /** Refuses to adopt a volume that has another owner or is larger than the spec. */
@@ -461,7 +453,10 @@ function foreign(observed: Observed, defaults: VolumeDefaults): Problem | undefi
   if (obstacle !== undefined) {
     return { reason: REASONS.InUse, path: "spec.volumeId", message: obstacle };
   }
-  if (wantedBytes(volume) >= sizeBytes || mayShrink(map.spec)) return undefined;
+  // An own map is larger if its growth was withdrawn too late. A refusal would stop its healing.
+  if (owner !== undefined || wantedBytes(volume) >= sizeBytes || mayShrink(map.spec)) {
+    return undefined;
+  }
   const message = `the volume has ${sizeText(sizeBytes)}, and volumes only grow`;
   return { reason: REASONS.Invalid, path: "spec.size", message };
 }

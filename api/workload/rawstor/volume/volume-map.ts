@@ -71,7 +71,11 @@ export type WantedChange =
       readonly uid: string;
       readonly selector?: RawstorMapSpec["selector"];
     }
-  | { readonly kind: "policy"; readonly policy: MapPolicy }
+  | {
+      readonly kind: "policy";
+      readonly policy: MapPolicy;
+      readonly selector?: RawstorMapSpec["selector"];
+    }
   | { readonly kind: "grow"; readonly toBytes: number }
   /** Adds a copy, which the client then fills. With `move`, only if all copies are in place. */
   | { readonly kind: "add"; readonly copy: CopyPlace; readonly move?: CopyMove }
@@ -160,7 +164,7 @@ export type { MapOutcome, MapRefusal };
 
 /** The map of a new volume, whose objects do not exist yet. */
 export function newMap(
-  wanted: Pick<RawstorMapSpec, "sizeBytes" | "stripe" | "policy" | "volume"> & {
+  wanted: Pick<RawstorMapSpec, "sizeBytes" | "stripe" | "policy" | "volume" | "selector"> & {
     readonly copies: readonly CopyPlace[];
   },
 ): RawstorMapSpec {
@@ -280,8 +284,12 @@ function changeWanted(
       return sameUnless(changeAccess(spec, change));
     case "acknowledge-loss":
       return sameUnless(changeExport(spec, change));
-    case "policy":
-      return unlessEqual(spec, { policy: change.policy });
+    case "policy": {
+      const { selector: known, ...rest } = spec;
+      const { policy, selector } = change;
+      if (selector !== undefined) return unlessEqual(spec, { policy, selector });
+      return known === undefined ? unlessEqual(spec, { policy }) : changed({ ...rest, policy });
+    }
     case "grow":
       return requestSize(spec, change.toBytes);
     case "add":
@@ -443,8 +451,7 @@ function own(spec: RawstorMapSpec, volume: MapVolume): MapOutcome {
     const { namespace, name } = spec.volume;
     return refused("Owned", `it belongs to RawstorVolume ${namespace}/${name}`);
   }
-  const { selector: _, ...rest } = spec;
-  return unlessEqual(rest, { volume });
+  return unlessEqual(spec, { volume });
 }
 
 function open(spec: RawstorMapSpec, change: Extract<HolderChange, { kind: "open" }>): MapOutcome {
