@@ -14,7 +14,7 @@ import {
   refusalOfExitCode,
   settingsOfEnv,
 } from "#api/workload/rawstor/ost.ts";
-import { lastingCrash } from "#controllers/objects/index.ts";
+import { lastingCrash, present } from "#controllers/objects/index.ts";
 import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
@@ -25,7 +25,7 @@ import type { Observed, TargetDefaults, TargetPod } from "./plan/plan.ts";
 import { TEMPLATE_ANNOTATION } from "./plan/plan.ts";
 import { parseRecord } from "./plan/record.ts";
 import type { TargetPort } from "./port.ts";
-import { COMPONENT, podSelector, targetNames } from "./render.ts";
+import { COMPONENT, DO_NOT_DISRUPT, podSelector, targetNames } from "./render.ts";
 import { snapshotsOn } from "./snapshots.ts";
 
 /** The controller's own kind. */
@@ -60,10 +60,14 @@ export async function observe(
   const pod = live && { ...observePod(live, port), ...(isAsked ? mounting : {}) };
   const isVacated = isDownForLong(pod, node) && !isNeeded(key.name, reader);
   const isDraining = effectiveOstTarget(target.spec).maintenance === "Drain";
+  const record = identity && parseRecord(identity.data);
+  // A changed label of the node must not stop a target that has a disk.
+  const isNew = record !== undefined && !("incarnation" in record);
+  const implied = isNew ? impliedDiskOf(target, claim, volume, node) : undefined;
   return {
     target,
     claim: claimState(claim),
-    built: builtOf(claim, volume, live, names.volume),
+    built: builtOf(claim, volume, live, { localName: names.volume, implied }),
     ...(pod?.refusal === "WrongDisk" ? diskOwnerOf(target, reader, namespace) : {}),
     ...(claim === undefined ? {} : { claimUid: claim.metadata.uid }),
     ...(volumeHostname === undefined ? {} : { volumeHostname }),
@@ -83,7 +87,8 @@ export async function observe(
     ...(node === undefined ? {} : { nodeLabels: node.metadata.labels ?? {} }),
     ...(pod === undefined ? {} : { pod }),
     ...(isVacated ? { vacated: { deletions: deletionsWaitingFor(key.name, reader) } } : {}),
-    ...(identity === undefined ? {} : { record: parseRecord(identity.data) }),
+    ...present({ record, recordedDisk: identity?.metadata.annotations?.[ANNOTATIONS.disk] }),
+    isNodeKept: node?.metadata.annotations?.[DO_NOT_DISRUPT] === "true",
     ...(clusterIp === undefined || clusterIp === "" ? {} : { clusterIp }),
   };
 }
@@ -92,10 +97,10 @@ function builtOf(
   claim: Live<PersistentVolumeClaim> | undefined,
   volume: Live<PersistentVolume> | undefined,
   pod: Live<Pod> | undefined,
-  localName: string,
+  { localName, implied }: { readonly localName: string; readonly implied: string | undefined },
 ): Built {
   const made = [claim, volume].flatMap((one) => one?.metadata ?? []);
-  const disks = made.flatMap(({ annotations }) => annotations?.[ANNOTATIONS.disk] ?? []);
+  const disks = made.flatMap(({ annotations }) => annotations?.[ANNOTATIONS.disk] ?? implied ?? []);
   const isGoing =
     made.some(({ deletionTimestamp }) => deletionTimestamp !== undefined) ||
     (claim === undefined && pod !== undefined);
@@ -109,6 +114,26 @@ function builtOf(
     isGoing,
     classClaim: { namespace, name, resourceVersion, isBound, className, size },
   };
+}
+
+/** The disk that a volume or claim without the annotation rawstor.io/disk names in its spec. */
+function impliedDiskOf(
+  { spec }: OstTarget,
+  claim: PersistentVolumeClaim | undefined,
+  volume: PersistentVolume | undefined,
+  node: Node | undefined,
+): string | undefined {
+  const path = volume?.spec?.local?.path;
+  if (path !== undefined) {
+    const hostname = hostnameOf(volume) ?? spec.nodeName;
+    const isThere = hostname === node?.metadata?.labels?.[HOSTNAME_LABEL];
+    return diskOf({ nodeName: isThere ? spec.nodeName : hostname, path });
+  }
+  const { storageClassName = "" } = claim?.spec ?? {};
+  // Kubernetes fills in the default class, so a spec without a class fits any claim.
+  const wanted = spec.volumeClaimTemplate && (spec.volumeClaimTemplate.storageClassName ?? "");
+  if (storageClassName === "" || wanted === "") return undefined;
+  return diskOf({ nodeName: spec.nodeName, volumeClaimTemplate: { storageClassName, size: 0 } });
 }
 
 /** The record of a target outlives it, so it names the owner of a disk after a renaming too. */

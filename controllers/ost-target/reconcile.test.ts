@@ -661,6 +661,66 @@ describe("a typo in the disk", () => {
     expect(conditionOf("Stalled")?.message).toContain("a claim of StorageClass fast");
   });
 
+  async function addAgainAt(path: string): Promise<void> {
+    await becomeReady();
+    const annotations = { [ACCEPT_DATA_LOSS]: observed.seen.status.incarnation };
+    world.server.userPatch(OST_TARGET, KEY, { metadata: { annotations } });
+    world.server.userDelete(OST_TARGET, KEY);
+    await world.settled();
+    world.server.userDelete(KINDS.Pod, inSystem(`${names.statefulSet}-0`));
+    world.port.say(undefined);
+    await world.settled();
+    world.server.userApply(OST_TARGET, targetWith({ path }));
+    await world.settled();
+  }
+
+  it("is corrected in a target that is added again, which keeps its record", async () => {
+    await addAgainAt(other);
+    const { incarnation } = observed.seen.status;
+    expect(target().status?.incarnation).toBeUndefined();
+    world.server.userApply(OST_TARGET, targetWith());
+    await world.settled();
+    expect(volume()?.spec?.local?.path).toBe(folder.spec.path);
+    expect([record()?.["incarnation"], target().status?.incarnation]).toEqual([
+      incarnation,
+      incarnation,
+    ]);
+  });
+
+  it("is none if the disk has moved there: the new place is then held", async () => {
+    await addAgainAt(other);
+    runPod();
+    world.port.say({ ...observed.seen.status, target: record()?.["target"] ?? "" });
+    await world.settled();
+    expect(target().status?.incarnation).toBe(observed.seen.status.incarnation);
+    world.server.userApply(OST_TARGET, targetWith());
+    await world.settled();
+    expect(conditionOf("Stalled")?.message).toContain(`its disk is ${other}`);
+  });
+
+  function dropDiskAnnotations(): void {
+    const patch = { metadata: { annotations: { "rawstor.io/disk": null } } };
+    world.server.userPatch(KINDS.PersistentVolumeClaim, inSystem(names.claim), patch);
+    if (volume() !== undefined) world.server.userPatch(KINDS.PersistentVolume, volumeKey, patch);
+  }
+
+  it.each([
+    { nodeName: "node-1", path: other },
+    { nodeName: "node-2", path: folder.spec.path },
+    { nodeName: "node-1", volumeClaimTemplate: { storageClassName: "fats", size: "1Gi" } },
+  ])("is corrected although the children have no annotation: %j", async (spec) => {
+    const node = { apiVersion: "v1", kind: "Node", metadata: { name: "node-2" } };
+    world.server.userApply(KINDS.Node, node);
+    world.server.userApply(OST_TARGET, { ...targetWith(), spec } as KubeObject);
+    await world.settled();
+    const before = claim()?.metadata.uid;
+    dropDiskAnnotations();
+    world.server.userApply(OST_TARGET, targetWith());
+    await world.settled();
+    expect(volume()?.spec?.local?.path).toBe(folder.spec.path);
+    expect(claim()?.metadata.uid).not.toBe(before);
+  });
+
   it("is refused once the disk is on record, and leaves the spec open to be set back", async () => {
     await becomeReady();
     const before = volume();
@@ -700,5 +760,11 @@ it("a target keeps autoscalers from its node, and warns that Karpenter's nodes e
   world.server.userPatch(KINDS.Node, { namespace: "", name: "node-1" }, { metadata });
   await world.settled();
   expect(conditionOf("NodeMayExpire")?.message).toMatch(/expireAfter: Never.*NodePool default/);
+  const remedy = "kubectl annotate node node-1 karpenter.sh/do-not-disrupt=true";
+  expect(conditionOf("NodeMayExpire")?.message).toContain(remedy);
+  const kept = { metadata: { annotations: { "karpenter.sh/do-not-disrupt": "true" } } };
+  world.server.userPatch(KINDS.Node, { namespace: "", name: "node-1" }, kept);
+  await world.settled();
+  expect(conditionOf("NodeMayExpire")?.message).not.toContain("drifts");
   expect(conditionOf("Ready")?.status).toBe("True");
 });

@@ -47,7 +47,7 @@ import {
 import { mountOptionsOf } from "./plan/device.ts";
 import { diskOf } from "./plan/location.ts";
 import type { Observed, TargetDefaults, TargetPlan } from "./plan/plan.ts";
-import { TEMPLATE_ANNOTATION } from "./plan/plan.ts";
+import { recordedDiskOf, TEMPLATE_ANNOTATION } from "./plan/plan.ts";
 import { encodeRecord } from "./plan/record.ts";
 
 /** A child and its ownership. Repeats the framework's type, which pure code may not import. */
@@ -69,13 +69,15 @@ export type RenderedTarget =
 export const COMPONENT = "ost";
 /** The nominal size of a local volume. The real limits are its file system and `spec.capacity`. */
 const NOMINAL_SIZE = "1Ti";
+/** Karpenter's annotation for pods and nodes that it must keep. */
+export const DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt";
 /**
  * Keeps autoscalers from removing the node, and the disk with it. Karpenter takes the pod for
  * movable, and consults no disruption budget for a pod that tolerates its taint.
  */
 const NODE_PROTECTION = {
   "cluster-autoscaler.kubernetes.io/safe-to-evict": "false",
-  "karpenter.sh/do-not-disrupt": "true",
+  [DO_NOT_DISRUPT]: "true",
 } as const;
 const VOLUME_MOUNTS = [
   { name: "data", mountPath: ostDataDir },
@@ -163,7 +165,7 @@ function renderChildren(
   const identity = configMap({
     ...base,
     name: context.names.identity,
-    annotations: diskAnnotation(observed),
+    annotations: present({ [ANNOTATIONS.disk]: recordedDiskOf(observed, plan) }),
     data: encodeRecord(plan.record),
   });
   const recorded: TargetChild = {
@@ -210,7 +212,7 @@ function renderMedium(context: Context): readonly TargetChild[] {
   const size = medium?.kind === "claim" ? canonicalQuantity(medium.size) : NOMINAL_SIZE;
   const storageClassName = medium?.kind === "claim" ? medium.storageClassName : "";
   const local = localSource(observed);
-  const annotations = diskAnnotation(observed);
+  const annotations = { [ANNOTATIONS.disk]: diskOf(observed.target.spec) };
   const claim: Rendered<PersistentVolumeClaim> = {
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
@@ -267,10 +269,6 @@ function renderMedium(context: Context): readonly TargetChild[] {
     { object: volume, ownership: "Label" },
     { object: claim, ownership: "Label" },
   ];
-}
-
-function diskAnnotation({ target }: Observed): Readonly<Record<string, string>> {
-  return { [ANNOTATIONS.disk]: diskOf(target.spec) };
 }
 
 /** The folder or device of the target's local PersistentVolume; undefined if it has a claim. */

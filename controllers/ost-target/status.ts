@@ -8,8 +8,9 @@ import { present, sizeText, warningsOf, type Warning } from "#controllers/object
 
 import { mountFailureText } from "./plan/device.ts";
 import { ACCEPT_DATA_LOSS, UNKNOWN } from "./plan/finalize.ts";
-import { isDiskFull, type Observed, type TargetPlan } from "./plan/plan.ts";
-import { targetNames } from "./render.ts";
+import { diskOf } from "./plan/location.ts";
+import { isDiskFull, recordedDiskOf, type Observed, type TargetPlan } from "./plan/plan.ts";
+import { DO_NOT_DISRUPT, targetNames } from "./render.ts";
 
 /** The status fields, without those that the framework adds. */
 export type TargetFields = Omit<OstTargetStatus, "conditions" | "observedGeneration">;
@@ -119,13 +120,22 @@ function diskFull({ seen }: Observed): readonly ConditionDraft[] {
   return [{ type: conditions.DISK_FULL, status: "True", reason: REASONS.StorageFull, message }];
 }
 
-/** No annotation stops an expiry, and the operator may not read the NodePool. */
-function nodeMayExpire({ nodeLabels, target }: Observed): readonly ConditionDraft[] {
+/**
+ * No annotation stops an expiry, and the operator may not read the NodePool. With a
+ * terminationGracePeriod, drift ignores the pod's annotation, but not the node's (NewCandidate in
+ * Karpenter's pkg/controllers/disruption/types.go).
+ */
+function nodeMayExpire({ nodeLabels, isNodeKept, target }: Observed): readonly ConditionDraft[] {
   const pool = nodeLabels?.[KARPENTER_POOL_LABEL];
   if (pool === undefined) return [];
+  const { nodeName } = target.spec;
+  const drift =
+    ". With a terminationGracePeriod, it also deletes the node when it drifts; prevent that with " +
+    `kubectl annotate node ${nodeName} ${DO_NOT_DISRUPT}=true`;
   const message =
-    `Karpenter deletes node ${target.spec.nodeName} and its local disks when the node expires, ` +
-    `unless it was made with expireAfter: Never; check NodePool ${pool}, or use another node`;
+    `Karpenter deletes node ${nodeName} and its local disks when the node expires, ` +
+    `unless it was made with expireAfter: Never; check NodePool ${pool}, or use another node` +
+    (isNodeKept === true ? "" : drift);
   return [
     { type: conditions.NODE_MAY_EXPIRE, status: "True", reason: REASONS.Autoscaled, message },
   ];
@@ -174,15 +184,19 @@ function availableBytes(status: OstStatus): number {
   return freeBytes ?? Math.max(0, Math.min(diskFreeBytes, capacityBytes - usedBytes));
 }
 
-function fieldsOf(observed: Observed, { record }: TargetPlan): TargetFields {
+function fieldsOf(observed: Observed, plan: TargetPlan): TargetFields {
   const status = observed.seen.kind === "known" ? observed.seen.status : undefined;
   const topology = present(effectiveTopology(observed.target.spec, observed.nodeLabels ?? {}));
   const { clusterIp } = observed;
-  // The incarnation fixes the spec, so a target that is added again on an unknown node omits it.
-  const isPlaced = observed.nodeLabels !== undefined || observed.claim !== "none";
+  // The incarnation fixes the spec, so a target that is added again omits it while its node is
+  // unknown, or its disk was last served elsewhere.
+  const disk = diskOf(observed.target.spec);
+  const isPlaced =
+    (observed.nodeLabels !== undefined || observed.claim !== "none") &&
+    (recordedDiskOf(observed, plan) ?? disk) === disk;
   return present({
     address: clusterIp === undefined ? undefined : `${clusterIp}:${ostPorts.protocol}`,
-    incarnation: isPlaced ? record.incarnation : undefined,
+    incarnation: isPlaced ? plan.record.incarnation : undefined,
     capacity:
       status === undefined
         ? undefined

@@ -1,15 +1,16 @@
-// Lets the next commit correct the disk of a target that has never had one. Pure.
+// Lets the next commit correct the disk of a target that has never served it. Pure.
 //
 // Volumes and claims cannot be edited, so each names the disk that it was made for. If the spec
-// names another, they are deleted and made again. Once a disk is on record or a claim is bound, the
-// edit is refused instead. The API server refuses it earlier, but only from the status, which lags.
+// names another, they are deleted and made again. Once they have served a disk or a claim is bound,
+// the edit is refused instead. The API server refuses it earlier, but only from the status, which
+// lags.
 import { REASONS } from "#api/meta/index.ts";
 import type { OstTargetSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { canonicalQuantity } from "#controllers/objects/index.ts";
 
 /** The children that were made for a disk. */
 export interface Built {
-  /** The annotations rawstor.io/disk of the claim and the volume. */
+  /** The disks that the claim and the volume name, in the form of {@link diskOf}. */
   readonly disks: readonly string[];
   /** True if the claim or the volume is being deleted, or a pod has outlived them. */
   readonly isGoing: boolean;
@@ -44,7 +45,13 @@ export function formerDiskOf(spec: OstTargetSpec, built: Built | undefined): str
   return isBound && (template.storageClassName ?? className) === className ? undefined : former;
 }
 
-/** Whether the children of a target without a recorded disk must be deleted and made again. */
+/** Whether the children were made for another place than the one where the disk was last served. */
+export function isAstray(built: Built | undefined, recordedDisk: string | undefined): boolean {
+  const { disks = [] } = built ?? {};
+  return recordedDisk !== undefined && disks.length > 0 && !disks.includes(recordedDisk);
+}
+
+/** Whether children that have never served a disk must be deleted and made again. */
 export function needsRebuilding(spec: OstTargetSpec, built: Built | undefined): boolean {
   if (built === undefined || built.classClaim?.isBound === true) return false;
   // Kubernetes lets only a bound claim change its size.

@@ -13,8 +13,10 @@ import type { OstTarget, OstTargetStatus } from "#api/rawstor/v1alpha1/index.ts"
 import type { OstRefusal, OstStatus } from "#api/workload/rawstor/ost.ts";
 
 import {
+  diskOf,
   diskRefusal,
   formerDiskOf,
+  isAstray,
   needsRebuilding,
   type Built,
   type ClassClaim,
@@ -81,8 +83,12 @@ export interface Observed {
   readonly target: ObservedTarget;
   /** The labels of the target's node; undefined if the node does not exist. */
   readonly nodeLabels?: Readonly<Record<string, string>>;
+  /** True if the node has the annotation that stops Karpenter's drift. */
+  readonly isNodeKept?: boolean;
   readonly pod?: TargetPod;
   readonly record?: TargetRecord | { readonly malformed: string };
+  /** The annotation rawstor.io/disk of the record. See {@link recordedDiskOf}. */
+  readonly recordedDisk?: string;
   readonly seen: OstSeen;
   readonly clusterIp?: string;
   /** The state of the claim, which is the first child to be deleted. `none`: it does not exist. */
@@ -210,10 +216,10 @@ export function plan(observed: Observed, _now: Date, defaults: TargetDefaults): 
   const { metadata, spec } = observed.target;
   // Formatting is allowed only once the stored record shows the intent.
   const intended = stored !== undefined && stored.incarnation === undefined;
-  if (intended && needsRebuilding(spec, built)) {
+  if ((intended || isAstray(built, observed.recordedDisk)) && needsRebuilding(spec, built)) {
     // The finding that a device is empty does not hold for the next one.
-    const blank = { target: record.target };
-    return { record: blank, format: "Never", serve: false, isRebuilding: true };
+    const { blankFor: _, ...kept } = record;
+    return { record: kept, format: "Never", serve: false, isRebuilding: true };
   }
   const former = formerDiskOf(spec, built);
   if (former !== undefined) {
@@ -234,6 +240,16 @@ export function plan(observed: Observed, _now: Date, defaults: TargetDefaults): 
     return { record: next, format: "Never", serve: true };
   }
   return { record, format: intended ? "IfBlank" : "Never", serve: stored !== undefined };
+}
+
+/**
+ * The disk that the record names. A record with an incarnation names the place where that disk was
+ * last served; undefined if no place was recorded.
+ */
+export function recordedDiskOf(observed: Observed, next: TargetPlan): string | undefined {
+  const isServed = observed.seen.kind === "known" && next.serve && next.trouble === undefined;
+  const isOpen = isServed || next.record.incarnation === undefined;
+  return isOpen ? diskOf(observed.target.spec) : observed.recordedDisk;
 }
 
 /** How the disk that is served differs from the one on record. */
