@@ -3,6 +3,7 @@ import { Socket } from "node:net";
 
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
+import { GATEWAY, gatewayKey } from "#workloads/core/s3/layout/entries.ts";
 import { silentLogger as log } from "#workloads/platform/index.ts";
 
 import { CHECK_INTERVAL_MS, Readiness, SILENCE_MS } from "./readiness.ts";
@@ -76,4 +77,24 @@ it("is not ready while it alone reaches no target", async () => {
   expect(await causesWith(1, 0)).toEqual([undefined, undefined]);
   expect(await causesWith(9, 0)).toEqual(["Targets", undefined]);
   expect(await causesWith(9, 9)).toEqual([undefined, undefined]);
+});
+
+it.each([
+  { skewMs: -120_000, isAlive: true, cause: "Targets" },
+  { skewMs: 3_600_000, isAlive: false, cause: undefined },
+])("compares no clock with that of its witness: %j", async ({ skewMs, isAlive, cause }) => {
+  const site = new Site();
+  const { admin, segments, causeAfter } = start(site);
+  await admin.initialize();
+  segments.failedProbes = 9;
+  for (let beat = 1; beat <= 10; beat += 1) {
+    const sentMs = site.nowMs() + skewMs;
+    const value = GATEWAY.encode({ beat, segments: [], short: false, reachesTarget: true, sentMs });
+    const set = isAlive || beat <= 2 ? [{ key: gatewayKey("witness"), value }] : [];
+    await site.index.commit({ conditions: [], set, remove: [] });
+    const passed = site.pass(SILENCE_MS);
+    await causeAfter(CHECK_INTERVAL_MS);
+    await passed;
+  }
+  expect(await causeAfter(CHECK_INTERVAL_MS)).toBe(cause);
 });

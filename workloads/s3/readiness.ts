@@ -1,5 +1,5 @@
 // Whether this gateway belongs in the Service: it reaches the index, has the store's passphrase,
-// and is not the only one that reaches no target.
+// and reaches a target unless no other gateway does.
 //
 // An empty index counts as reached. It is empty for all gateways, so none would serve better, and
 // the Service and rollouts must work for the operator to initialize or recover it.

@@ -39,7 +39,7 @@ import { scanAll } from "./scan.ts";
 
 /** By this many failed probes, the other gateways have recorded an outage that they share. */
 const CUT_OFF_PROBES = 3;
-/** An older heartbeat may be that of a gateway that has died. */
+/** A heartbeat that has not changed for this long may be that of a gateway that has died. */
 const WITNESS_MS = 60_000;
 
 const NO_CHANGE: IndexBatch = { conditions: [], set: [], remove: [] };
@@ -57,6 +57,11 @@ export class StoreAdmin {
   readonly #context: Context;
   readonly #committer: Committer;
   readonly #pool: Pool;
+  /**
+   * The heartbeats of the other gateways that reach a target, and the monotonic time at which each
+   * was last seen to change. `isCutOff` replaces them while probes fail, and else clears them.
+   */
+  #witnesses = new Map<string, { readonly beat: number; readonly changedMs: number }>();
 
   constructor(context: Context, committer: Committer, pool: Pool) {
     this.#context = context;
@@ -93,21 +98,24 @@ export class StoreAdmin {
 
   /**
    * Whether this gateway reaches no target while another does. In an outage of all targets no
-   * gateway is cut off, because none would serve better.
+   * gateway is cut off, because none would serve better. Call it regularly: another gateway counts
+   * only once its heartbeat has changed between two calls, so no clocks are compared.
    */
   async isCutOff(): Promise<boolean> {
     const { index, segments, clock } = this.#context;
-    if ((segments.failedProbes ?? 0) < CUT_OFF_PROBES) return false;
-    try {
-      for await (const { key, value } of scanAll(index, PREFIX.gateway)) {
-        const { reachesTarget, sentMs = 0 } = GATEWAY.decode(value);
-        const isOther = key !== gatewayKey(this.#pool.gatewayId ?? "");
-        if (isOther && reachesTarget === true && clock.nowMs() - sentMs < WITNESS_MS) return true;
-      }
-      return false;
-    } catch (cause: unknown) {
-      throw failureOf(cause);
+    const { failedProbes = 0 } = segments;
+    const heartbeats =
+      failedProbes === 0 ? [] : await translated(Array.fromAsync(scanAll(index, PREFIX.gateway)));
+    const [earlier, nowMs] = [this.#witnesses, clock.monotonicMs()];
+    this.#witnesses = new Map();
+    for (const { key, value } of heartbeats) {
+      const { reachesTarget, beat } = GATEWAY.decode(value);
+      if (reachesTarget !== true || key === gatewayKey(this.#pool.gatewayId ?? "")) continue;
+      const last = earlier.get(key) ?? { beat, changedMs: -Infinity };
+      this.#witnesses.set(key, last.beat === beat ? last : { beat, changedMs: nowMs });
     }
+    const isFresh = [...this.#witnesses.values()].some((one) => nowMs - one.changedMs < WITNESS_MS);
+    return failedProbes >= CUT_OFF_PROBES && isFresh;
   }
 
   /** Whether this gateway holds keys that the passphrase's Secret no longer gives. */
