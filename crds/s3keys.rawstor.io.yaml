@@ -85,7 +85,7 @@ spec:
                 - store
               x-kubernetes-validations:
                 - rule: self.store == oldSelf.store
-                  message: "store is immutable: create another S3Key for the other store"
+                  message: "store is immutable: delete this S3Key and apply it again"
                   fieldPath: .store
             status:
               description: "Observed state. Conditions: Ready."

@@ -419,7 +419,8 @@ spec:
                         - None
                         - Zstd
                     encryption:
-                      description: "Encryption of each chunk with AES-256-GCM. Immutable. Default: none."
+                      description: "Encryption of each chunk with AES-256-GCM. Immutable once status.endpoint is set.
+                        Default: none."
                       type: object
                       properties:
                         secretRef:
@@ -583,23 +584,6 @@ spec:
                         - name
                   required:
                     - secretRef
-              x-kubernetes-validations:
-                - rule: "(has(self.policy) && has(self.policy.encryption) && has(self.policy.encryption.secretRef) &&
-                    has(self.policy.encryption.secretRef.name) ?
-                    self.policy.encryption.secretRef.name : '') == (has(oldSelf.policy) &&
-                    has(oldSelf.policy.encryption) && has(oldSelf.policy.encryption.secretRef) &&
-                    has(oldSelf.policy.encryption.secretRef.name) ?
-                    oldSelf.policy.encryption.secretRef.name : '')"
-                  message: "policy.encryption.secretRef.name is immutable: copy the objects into a new store"
-                  fieldPath: .policy.encryption.secretRef.name
-                - rule: "(has(self.policy) && has(self.policy.encryption) && has(self.policy.encryption.secretRef) &&
-                    has(self.policy.encryption.secretRef.key) ? self.policy.encryption.secretRef.key
-                    : 'key') == (has(oldSelf.policy) && has(oldSelf.policy.encryption) &&
-                    has(oldSelf.policy.encryption.secretRef) &&
-                    has(oldSelf.policy.encryption.secretRef.key) ?
-                    oldSelf.policy.encryption.secretRef.key : 'key')"
-                  message: "policy.encryption.secretRef.key is immutable: copy the objects into a new store"
-                  fieldPath: .policy.encryption.secretRef.key
             status:
               description: "Observed state. Conditions: Ready, DataReady, Redundant, Recoverable, BackedUp,
                 Restored, PassphraseChanged."
@@ -668,7 +652,7 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 endpoint:
-                  description: Address of the gateways inside the cluster.
+                  description: Address of the gateways inside the cluster. It is set once they have served the index.
                   type: string
                   maxLength: 256
                 indexSurvives:
@@ -740,7 +724,7 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                     lost:
-                      description: Segments of which no current copy is available.
+                      description: Segments whose RawstorVolume is Lost.
                       type: integer
                       format: int32
                       minimum: 0
@@ -766,6 +750,12 @@ spec:
                       maximum: 2147483647
                     unknown:
                       description: Segments that the index did not record at the last scan. They are never deleted.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    unreachable:
+                      description: Segments of which no current copy answers, although one may return.
                       type: integer
                       format: int32
                       minimum: 0
@@ -802,6 +792,28 @@ spec:
             - rule: self.metadata.name.matches('^[a-z]([-a-z0-9]{0,30}[a-z0-9])?$')
               message: "metadata.name: use at most 32 lower-case letters, digits and hyphens, starting with a
                 letter; it names a Service"
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.endpoint)) || (has(self.spec) &&
+                has(self.spec.policy) && has(self.spec.policy.encryption) &&
+                has(self.spec.policy.encryption.secretRef) &&
+                has(self.spec.policy.encryption.secretRef.name) ?
+                self.spec.policy.encryption.secretRef.name : '') == (has(oldSelf.spec) &&
+                has(oldSelf.spec.policy) && has(oldSelf.spec.policy.encryption) &&
+                has(oldSelf.spec.policy.encryption.secretRef) &&
+                has(oldSelf.spec.policy.encryption.secretRef.name) ?
+                oldSelf.spec.policy.encryption.secretRef.name : '')"
+              message: "spec.policy.encryption.secretRef.name is immutable: copy the objects into a new store"
+              fieldPath: .spec.policy.encryption.secretRef.name
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.endpoint)) || (has(self.spec) &&
+                has(self.spec.policy) && has(self.spec.policy.encryption) &&
+                has(self.spec.policy.encryption.secretRef) &&
+                has(self.spec.policy.encryption.secretRef.key) ?
+                self.spec.policy.encryption.secretRef.key : 'key') == (has(oldSelf.spec) &&
+                has(oldSelf.spec.policy) && has(oldSelf.spec.policy.encryption) &&
+                has(oldSelf.spec.policy.encryption.secretRef) &&
+                has(oldSelf.spec.policy.encryption.secretRef.key) ?
+                oldSelf.spec.policy.encryption.secretRef.key : 'key')"
+              message: "spec.policy.encryption.secretRef.key is immutable: copy the objects into a new store"
+              fieldPath: .spec.policy.encryption.secretRef.key
       subresources:
         status: {}
       additionalPrinterColumns:

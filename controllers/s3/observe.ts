@@ -33,6 +33,7 @@ import type { ObservedDeletion, ObservedStore } from "./plan/store.ts";
 import type { S3Port } from "./port.ts";
 import { INDEX_REPLICAS } from "./render/index-objects.ts";
 import { deletionSelector } from "./render/deletion.ts";
+import { mountsPassphrase } from "./render/gateway.ts";
 import { gatewaySelector } from "./render/store.ts";
 
 export { MAPS, VOLUMES };
@@ -103,6 +104,7 @@ export async function observeStore(
     restore: reader.get(INDEX_KINDS.restores, index),
     deployment: reader.get(KINDS.Deployment, { namespace, name }),
     pods,
+    hasOtherPassphrase: pods.some(({ spec }) => spec && !mountsPassphrase(spec, store.spec)),
     gatewayTroubles,
     indexNodes: replicas.flatMap(({ spec }) => spec?.nodeName ?? []),
     nodeCount: reader.list(KINDS.Node).length,
@@ -257,11 +259,12 @@ export async function observeKey(
 }
 
 /** The state under which a segment is counted in its store's status. */
-export function segmentState(volume: RawstorVolume): "Whole" | "Degraded" | "Lost" {
+export function segmentState(volume: RawstorVolume): "Whole" | "Degraded" | "Unreachable" | "Lost" {
   const redundant = conditionOf(volume, conditions.REDUNDANT);
   if (isSegmentUnavailable(volume)) {
     // The volumes of the journal hold no objects.
-    return parseJournalVolumeName(volume.metadata.name ?? "") === undefined ? "Lost" : "Degraded";
+    if (parseJournalVolumeName(volume.metadata.name ?? "") !== undefined) return "Degraded";
+    return conditionOf(volume, conditions.READY)?.reason === REASONS.Lost ? "Lost" : "Unreachable";
   }
   const isAllocated = conditionOf(volume, conditions.ALLOCATED)?.status === "True";
   return isAllocated && redundant?.status === "False" ? "Degraded" : "Whole";
@@ -293,6 +296,7 @@ function observeSegments(
       .filter(({ metadata }) => metadata.labels?.[LABELS.sealed] !== "true")
       .reduce((sum, { spec }) => sum + bytesOf(spec.size), 0),
     degraded: states.filter((state) => state === "Degraded").length,
+    unreachable: states.filter((state) => state === "Unreachable").length,
     lost: states.filter((state) => state === "Lost").length,
   };
   return { segments, retained };

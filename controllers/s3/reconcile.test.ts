@@ -78,6 +78,31 @@ describe("a store", () => {
     expect(initializations()).toBe(1);
   });
 
+  it("follows a corrected encryption until its index is initialized", async () => {
+    const endpoint = () => world.server.read(STORES, STORE)?.status?.endpoint;
+    const podSpec = () => world.server.read<Deployment>(KINDS.Deployment, GATEWAYS)?.spec?.template;
+    const encryptWith = async (name: string, key: string): Promise<void> => {
+      world.put(STORES, STORE, { spec: { policy: { encryption: { secretRef: { name, key } } } } });
+      await world.settle();
+    };
+    world.put(KINDS.Secret, { namespace: S3_NAMESPACE, name: "keys" }, {});
+    world.index.isDown = true;
+    await encryptWith("kyes", "old");
+    await encryptWith("keys", "old");
+    const old = { namespace: S3_NAMESPACE, name: "old" };
+    world.put(KINDS.Pod, old, { labels: podSpec()?.metadata?.labels, spec: podSpec()?.spec });
+    await encryptWith("keys", "new");
+    world.index.isDown = false;
+    await world.settle();
+    expect([endpoint(), initializations()]).toEqual([undefined, 0]);
+
+    world.put(KINDS.Pod, old, { labels: podSpec()?.metadata?.labels, spec: podSpec()?.spec });
+    await world.settle();
+    world.index.isDown = true;
+    await world.settle();
+    expect([endpoint(), initializations()]).toEqual([expect.any(String), 1]);
+  });
+
   it("with segments is not initialized", async () => {
     const segment = { labels: { [LABELS.s3Store]: "main" }, spec: { size: "256Mi" } };
     world.put(VOLUMES, { namespace: S3_NAMESPACE, name: "main-1" }, segment);

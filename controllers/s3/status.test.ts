@@ -74,8 +74,24 @@ describe("a store and its bucket show", () => {
   it("a segment of which no copy answers", async () => {
     world.report(VOLUMES, SEGMENT, UNREACHABLE);
     await world.settle();
+    const counts = () => world.server.read(STORES, STORE)?.status?.segments;
+    expect(both("Ready")).toEqual(["False Unreachable", "True Degraded"]);
+    expect(counts()).toMatchObject({ unreachable: 1, lost: 0 });
+    const conditions = [{ type: "Ready", status: "False", reason: "Lost" }];
+    world.report(VOLUMES, SEGMENT, { conditions });
+    await world.settle();
     expect(both("Ready")).toEqual(["False Lost", "True Degraded"]);
-    expect(world.server.read(STORES, STORE)?.status?.segments?.lost).toBe(1);
+    expect(counts()).toMatchObject({ unreachable: 0, lost: 1 });
+  });
+
+  it("no loss for objects whose targets are only silent", async () => {
+    const recorded = world.index.buckets.get("photos");
+    const damage = { objects: 2, unavailable: 2, checkedMs: 0, page: 1, pages: 1, items: [] };
+    if (recorded !== undefined) world.index.buckets.set("photos", { ...recorded, damage });
+    const report = { ...(await world.index.status()), damagedObjects: 2, unavailableObjects: 2 };
+    jest.spyOn(world.index, "status").mockResolvedValue(report);
+    await world.settle();
+    expect(both("Ready")).toEqual(["False Unreachable", "False Unreachable"]);
   });
 
   it("no loss for a volume of the journal", async () => {

@@ -12,7 +12,7 @@ import {
   requiredPermissions,
 } from "#controllers/runtime/index.ts";
 import type { AnyController, PermissionRule } from "#controllers/runtime/index.ts";
-import { disabledStoreController } from "#controllers/s3/disabled.ts";
+import { disabledControllers } from "#controllers/s3/disabled.ts";
 import { s3Controllers } from "#controllers/s3/reconcile.ts";
 import { controllersOf as oaasControllers } from "#operators/oaas/controllers.ts";
 import { ownPermissions as ownOfOaas } from "#operators/oaas/permissions.ts";
@@ -122,7 +122,7 @@ export function operatorRights(): readonly OperatorRights[] {
     rightsOf(
       RAWSTOR,
       [
-        disabledStoreController(),
+        ...disabledControllers(),
         ...rawstorControllers(
           {
             namespace: RAWSTOR.namespace,

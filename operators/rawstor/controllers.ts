@@ -14,7 +14,7 @@ import {
   withLeaveMesh,
   withUserIds,
 } from "#controllers/runtime/index.ts";
-import { disabledStoreController } from "#controllers/s3/disabled.ts";
+import { disabledControllers } from "#controllers/s3/disabled.ts";
 
 import { keepAttachments } from "./attachments.ts";
 import { addCertificates } from "./certificates.ts";
@@ -98,7 +98,7 @@ export async function start(parts: OperatorParts<OperatorOptions>): Promise<void
     target: new OperatorTargetPort(manager.client, log, realTargetWorld(tls)),
     volume: new OperatorVolumePort(manager.client),
   };
-  const s3 = options.s3 ? await s3ControllersOf(parts, tls.ownLeaf) : [disabledStoreController()];
+  const s3 = options.s3 ? await s3ControllersOf(parts, tls.ownLeaf) : disabledControllers();
   for (const controller of [...controllersOf(settings, clusterUid, ports), ...s3]) {
     manager.add(withLeaveMesh(withUserIds(controller, options.userIds), options.leaveMesh));
   }

@@ -180,7 +180,7 @@ async function readIndex({ index, store }: Measured): Promise<Reading | undefine
   const status = await store.admin.status();
   if (status.index !== "Ready") return undefined;
   try {
-    const [scan, backups, damaged] = await Promise.all([
+    const [scan, backups, { objects: damaged }] = await Promise.all([
       readSweepReport(index),
       readBackups(index),
       countDamagedObjects(index),

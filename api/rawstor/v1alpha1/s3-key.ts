@@ -34,7 +34,7 @@ export interface S3Key extends KubeResource<S3KeySpec, S3KeyStatus> {
 /**
  * The buckets that the key may reach.
  *
- * @immutable [{field: "store", mend: "create another S3Key for the other store"}]
+ * @immutable [{field: "store", mend: "delete this S3Key and apply it again"}]
  */
 export interface S3KeySpec {
   /** Name of the S3Store. Immutable. */

@@ -55,28 +55,23 @@ import type { EncryptionSecretRef, FailureDomain } from "./policy.ts";
  *       with a letter; it names a Service",
  *   },
  * ]
+ * @immutable [
+ *   {
+ *     field: "spec.policy.encryption.secretRef.name", default: "", once: "status.endpoint",
+ *     mend: "copy the objects into a new store",
+ *   },
+ *   {
+ *     field: "spec.policy.encryption.secretRef.key", default: "key", once: "status.endpoint",
+ *     mend: "copy the objects into a new store",
+ *   },
+ * ]
  */
 export interface S3Store extends KubeResource<S3StoreSpec, S3StoreStatus> {
   readonly apiVersion: "rawstor.io/v1alpha1";
   readonly kind: "S3Store";
 }
 
-/**
- * Gateways, storage policy and index of a store.
- *
- * @immutable [
- *   {
- *     field: "policy.encryption.secretRef.name",
- *     default: "",
- *     mend: "copy the objects into a new store",
- *   },
- *   {
- *     field: "policy.encryption.secretRef.key",
- *     default: "key",
- *     mend: "copy the objects into a new store",
- *   },
- * ]
- */
+/** Gateways, storage policy and index of a store. */
 export interface S3StoreSpec {
   /**
    * Namespaces whose S3Buckets and S3Keys are served. Taking one out revokes its keys and keeps its
@@ -153,7 +148,10 @@ export interface SegmentPolicy {
   readonly selector?: LabelSelector;
   /** Compression of each chunk. Default None. */
   readonly compression?: "None" | "Zstd";
-  /** Encryption of each chunk with AES-256-GCM. Immutable. Default: none. */
+  /**
+   * Encryption of each chunk with AES-256-GCM. Immutable once status.endpoint is set. Default:
+   * none.
+   */
   readonly encryption?: SegmentEncryption;
 }
 
@@ -307,7 +305,7 @@ export interface S3IndexRestore {
  */
 export interface S3StoreStatus extends StatusBase {
   /**
-   * Address of the gateways inside the cluster.
+   * Address of the gateways inside the cluster. It is set once they have served the index.
    *
    * @maxLength 256
    */
@@ -354,7 +352,9 @@ export interface SegmentCounts {
   readonly openBytes?: Int64;
   /** Segments that lack a copy. */
   readonly degraded?: Int32;
-  /** Segments of which no current copy is available. */
+  /** Segments of which no current copy answers, although one may return. */
+  readonly unreachable?: Int32;
+  /** Segments whose RawstorVolume is Lost. */
   readonly lost?: Int32;
   /** Segments that the index did not record at the last scan. They are never deleted. */
   readonly unknown?: Int32;

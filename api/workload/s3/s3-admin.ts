@@ -66,6 +66,8 @@ export interface S3StoreReport {
   readonly scan?: S3ScanReport;
   /** Objects of all buckets that cannot be read; absent if none is known. */
   readonly damagedObjects?: number;
+  /** Those of the damaged objects whose cause is Unavailable; absent if none is known. */
+  readonly unavailableObjects?: number;
   /** The buckets that have public prefixes; absent if none has. */
   readonly publicBuckets?: readonly { readonly name: string; readonly owner: string }[];
   /** Present while the index is Ready, unless the gateway is of a release without a journal. */
@@ -155,6 +157,8 @@ export interface S3BucketReport {
 /** One page of a bucket's unreadable objects. Pages count from 1. */
 export interface S3DamageReport {
   readonly objects: number;
+  /** Those of the objects whose cause is Unavailable; absent if an older gateway made the list. */
+  readonly unavailable?: number;
   readonly checkedMs: number;
   readonly page: number;
   readonly pages: number;

@@ -49,6 +49,32 @@ rules:
       - rawstorvolumes/status
     verbs:
       - patch
+  - apiGroups:
+      - rawstor.io
+    resources:
+      - s3buckets
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - rawstor.io
+    resources:
+      - s3buckets/status
+    verbs:
+      - patch
+  - apiGroups:
+      - rawstor.io
+    resources:
+      - s3keys
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - rawstor.io
+    resources:
+      - s3keys/status
+    verbs:
+      - patch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -46,6 +46,8 @@ export interface ObservedStore {
   readonly restore: Stored<OdgmRestore> | undefined;
   readonly deployment: Deployment | undefined;
   readonly pods: readonly Pod[];
+  /** Whether a gateway pod still has the encryption of an earlier spec. */
+  readonly hasOtherPassphrase: boolean;
   /** What the gateways that run but are not ready say about themselves. */
   readonly gatewayTroubles: readonly Trouble[];
   /** The node of each replica of the index that has one. */
@@ -105,7 +107,9 @@ export function planStore(observed: ObservedStore, now: Date): StorePlan {
     perhapsNotNew(observed, now.getTime());
   const calls: S3Call[] = [];
   if (!observed.secrets.has(master)) calls.push({ kind: "create-master", name: master });
-  if (isEmpty && isNew) calls.push({ kind: "initialize", store: name });
+  // The first gateway that finds the index initialized records its passphrase for good.
+  if (isEmpty && isNew && !observed.hasOtherPassphrase)
+    calls.push({ kind: "initialize", store: name });
   const recovery = isEmpty ? planRecovery(observed, now.getTime()) : undefined;
   if (recovery?.kind === "Running") {
     const request = present({ journal: store.spec.index?.restore?.journal });
@@ -125,7 +129,8 @@ export function upkeepCalls(observed: ObservedStore): S3Call[] {
   return [...indexCalls(observed), ...adoptionCalls(observed.store, observed.retained)];
 }
 
-function hasHadData({ hasRecord, segments }: ObservedStore): boolean {
+/** Whether a store of this name has had an initialized index or a segment. */
+export function hasHadData({ hasRecord, segments }: ObservedStore): boolean {
   return hasRecord || segments.total > 0;
 }
 

@@ -1,5 +1,5 @@
 // The pods of a store's gateways: their configuration, and the files that it names.
-import type { PodTemplateSpec, Volume } from "kubernetes-types/core/v1.js";
+import type { PodSpec, PodTemplateSpec, Volume } from "kubernetes-types/core/v1.js";
 
 import { ANNOTATIONS, LABELS, labelValue } from "#api/meta/index.ts";
 import { S3_STORE_DEFAULTS, type S3StoreSpec } from "#api/rawstor/v1alpha1/index.ts";
@@ -181,4 +181,13 @@ function volumesOf(store: string, { tls, policy }: S3StoreSpec): readonly Gatewa
     volumes.push({ name: "passphrase", projected: { defaultMode, sources } });
   }
   return volumes;
+}
+
+/** Whether a gateway's pod mounts the passphrase that the store names, or none if it names none. */
+export function mountsPassphrase({ volumes }: PodSpec, { policy }: S3StoreSpec): boolean {
+  const volume = volumes?.find(({ name }) => name === "passphrase");
+  const mounted = volume?.projected?.sources?.[0]?.secret;
+  if (policy?.encryption === undefined) return mounted === undefined;
+  const { name, key = S3_STORE_DEFAULTS.passphraseKey } = policy.encryption.secretRef;
+  return mounted?.name === name && mounted.items?.[0]?.key === key;
 }

@@ -1,4 +1,4 @@
-// Whether a store has lost data, and whether its segments, index and gateways have all replicas.
+// Whether a store can read its data, and whether its parts have all their replicas.
 import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import { counted, oneLine } from "#controllers/objects/index.ts";
@@ -10,15 +10,19 @@ import { conditionFor } from "./ready.ts";
 
 const LIST_SEGMENTS = `kubectl get rvol -n ${S3_NAMESPACE}`;
 
-/** Set while segments or objects cannot be read. */
-export function lostData({ segments: { lost }, report }: ObservedStore): Trouble | undefined {
+/** Set while segments or objects cannot be read. Silent targets alone are no loss. */
+export function unreadableData({ segments, report }: ObservedStore): Trouble | undefined {
+  const { lost, unreachable } = segments;
   const known = report.kind === "known" ? report.value : undefined;
   const [missing, damaged] = [known?.scan?.missingSegments ?? 0, known?.damagedObjects ?? 0];
-  return joined(REASONS.Lost, [
+  const isLost = lost > 0 || missing > 0 || damaged > (known?.unavailableObjects ?? 0);
+  return joined(isLost ? REASONS.Lost : REASONS.Unreachable, [
     damaged > 0 &&
       `${counted(damaged, "object")} cannot be read: see status.damage of the S3Buckets`,
     missing > 0 && `at the last scan, objects referred to ${counted(missing, "missing segment")}`,
-    lost > 0 && `${counted(lost, "segment")} without an available current copy: ${LIST_SEGMENTS}`,
+    lost > 0 && `${counted(lost, "lost segment")}: ${LIST_SEGMENTS}`,
+    unreachable > 0 &&
+      `${counted(unreachable, "segment")} without an available current copy: ${LIST_SEGMENTS}`,
   ]);
 }
 
@@ -26,13 +30,13 @@ export function lostData({ segments: { lost }, report }: ObservedStore): Trouble
 export function redundantCondition(observed: ObservedStore): ConditionDraft {
   const { total, degraded } = observed.segments;
   const type = conditions.REDUNDANT;
-  const lost = lostData(observed);
-  const trouble = joined(lost?.reason ?? REASONS.Degraded, [
+  const unreadable = unreadableData(observed);
+  const trouble = joined(unreadable?.reason ?? REASONS.Degraded, [
     indexShortage(observed),
     crowdedIndex(observed),
     gatewayShortage(observed),
     degraded > 0 && `${counted(degraded, "segment")} without all copies: ${LIST_SEGMENTS}`,
-    lost?.message,
+    unreadable?.message,
   ]);
   if (total === 0 && (trouble === undefined || !observed.hasRecord)) {
     return { type, status: "Unknown", reason: REASONS.NoData, message: "it has no segments" };

@@ -8,13 +8,13 @@ import { counted, oneLine, present } from "#controllers/objects/index.ts";
 
 import { RUNBOOK } from "../plan/disks.ts";
 import { conditionOf, storeEndpoint, storeNames, timeOf, type Trouble } from "../plan/model.ts";
-import type { ObservedStore, StorePlan } from "../plan/store.ts";
+import { hasHadData, isIndexReady, type ObservedStore, type StorePlan } from "../plan/store.ts";
 import { gatewayShortage, passphraseTrouble, podsTrouble, rolloutTrouble } from "./gateways.ts";
 import { passphraseConditions, secretTrouble } from "./passphrase.ts";
 import type { PassOutcome } from "./ready.ts";
 import { conditionFor, degradedReady, readyConditions, troubleOf } from "./ready.ts";
 import { foreignJournals, lostIndex, recoveredOf, recoveryConditions } from "./recovery.ts";
-import { lostData, redundantCondition } from "./redundancy.ts";
+import { redundantCondition, unreadableData } from "./redundancy.ts";
 import { usageOf, type Draft } from "./tenant.ts";
 
 const CHILD_MESSAGE_MAX = 2_000;
@@ -41,7 +41,9 @@ export function storeStatus(
   const shortage = trouble === undefined ? gatewayShortage(observed) : undefined;
   return {
     fields: present({
-      endpoint: storeEndpoint(store.metadata.name, store.spec.tls),
+      endpoint: hasServed(observed)
+        ? storeEndpoint(store.metadata.name, store.spec.tls)
+        : undefined,
       readyReplicas: deployment?.status?.readyReplicas ?? 0,
       indexSurvives: observed.index?.status?.survives,
       segments: present({
@@ -64,6 +66,12 @@ export function storeStatus(
       ...passphraseConditions(observed),
     ],
   };
+}
+
+/** The endpoint fixes the encryption, so it appears only once this S3Store has served its index. */
+function hasServed(observed: ObservedStore): boolean {
+  const wasShown = observed.store.status?.endpoint !== undefined;
+  return isIndexReady(observed) || (wasShown && hasHadData(observed));
 }
 
 function dataTrouble(observed: ObservedStore, plan: StorePlan): Trouble | undefined {
@@ -120,7 +128,8 @@ function refusedStorage({ index }: ObservedStore): Trouble | undefined {
 
 function serviceTrouble(observed: ObservedStore): Trouble | undefined {
   const { report, retained } = observed;
-  const unreadable = passphraseTrouble(observed) ?? secretTrouble(observed) ?? lostData(observed);
+  const unreadable =
+    passphraseTrouble(observed) ?? secretTrouble(observed) ?? unreadableData(observed);
   if (unreadable !== undefined) return unreadable;
   if (retained.length > 0) {
     const message = `restoring the RawstorVolumes of ${counted(retained.length, "segment")}`;

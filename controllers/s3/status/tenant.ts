@@ -39,8 +39,10 @@ export function bucketStatus(
   const { bucket, store, recorded } = observed;
   const [pending] = outcome.kind === "finalizing" ? [] : pendingDeletions(observed);
   const damage = own?.damage;
+  const isSilent =
+    damage?.unavailable === damage?.objects && (store?.status?.segments?.lost ?? 0) === 0;
   const unreadable = damage && {
-    reason: REASONS.Lost,
+    reason: isSilent ? REASONS.Unreachable : REASONS.Lost,
     message: `${counted(damage.objects, "object")} cannot be read: see status.damage`,
   };
   const trouble =
@@ -90,6 +92,7 @@ const STORE_FAULTS: ReadonlyMap<string, string> = new Map([
   [REASONS.Degraded, "it lacks a gateway"],
   [REASONS.Lost, "some of the store's data cannot be read; none is known to be in this bucket"],
   [REASONS.NotWritable, "uploads fail"],
+  [REASONS.Unreachable, "some of the store's targets cannot be reached"],
   [REASONS.WrongPassphrase, "some gateways have a wrong passphrase"],
 ]);
 

@@ -5,6 +5,7 @@ export const ALLOCATED: Readonly<Record<string, object>> = {
   OstTarget: { incarnation: "first" },
   RawstorVolume: { volumeId: "first", sizeBytes: 2 ** 30 },
   S3Bucket: { id: "first" },
+  S3Store: { endpoint: "first" },
 };
 
 /** One immutable field. */

@@ -136,15 +136,14 @@ async function reportOf({
   const status = await store.admin.status();
   const recovery = status.index === "Empty" ? await journal?.recoveryReport() : undefined;
   if (status.index !== "Ready") return { ...status, ...(recovery && { recovery }) };
-  const [backups, scan, damagedObjects, writeProblem, isSecretWrong, publicBuckets] =
-    await Promise.all([
-      readBackups(index),
-      readSweepReport(index),
-      countDamagedObjects(index),
-      store.admin.anyWriteProblem(),
-      store.admin.isSecretWrong(),
-      store.admin.listPublicBuckets(),
-    ]);
+  const [backups, scan, damaged, writeProblem, isSecretWrong, publicBuckets] = await Promise.all([
+    readBackups(index),
+    readSweepReport(index),
+    countDamagedObjects(index),
+    store.admin.anyWriteProblem(),
+    store.admin.isSecretWrong(),
+    store.admin.listPublicBuckets(),
+  ]);
   const passphraseChange = passphrase?.report();
   return {
     index: "Ready",
@@ -154,7 +153,8 @@ async function reportOf({
     ...(backups && { backups }),
     ...(scan && { scan }),
     ...(journal && { journal: await journal.report() }),
-    ...(damagedObjects > 0 && { damagedObjects }),
+    ...(damaged.objects > 0 && { damagedObjects: damaged.objects }),
+    ...(damaged.unavailable > 0 && { unavailableObjects: damaged.unavailable }),
     ...(publicBuckets.length > 0 && { publicBuckets }),
   };
 }

@@ -24,7 +24,7 @@ it("counts every object of an outage, but stores a bounded number of keys", asyn
   for (const [bucket, pages] of [200, 200, 200, 200, 200, 1].entries()) {
     await writer.write(String(bucket), Readable.from(Array.from({ length: objects }, () => item)));
     const report = await readDamage(index, String(bucket), 1);
-    expect([report?.objects, report?.pages]).toEqual([objects, pages]);
+    expect(report).toMatchObject({ objects, unavailable: objects, pages });
   }
   expect(index.entries("sweeper/damage/page/")).toHaveLength(1001);
 });

@@ -39,14 +39,19 @@ export async function readDamage(
   return { ...summary, page, items: items === undefined ? [] : PAGE.decode(items) };
 }
 
-/** The number of unreadable objects in the buckets that still exist. */
-export async function countDamagedObjects(index: Index): Promise<number> {
-  let objects = 0;
+/** The unreadable objects in the buckets that still exist, and those with the cause Unavailable. */
+export async function countDamagedObjects(
+  index: Index,
+): Promise<{ readonly objects: number; readonly unavailable: number }> {
+  const sum = { objects: 0, unavailable: 0 };
   for await (const { key, value } of scanAll(index, SUMMARIES)) {
     const live = await index.get(liveBucketKey(key.slice(SUMMARIES.length)));
-    if (live !== undefined) objects += SUMMARY.decode(value).objects;
+    if (live === undefined) continue;
+    const { objects, unavailable = 0 } = SUMMARY.decode(value);
+    sum.objects += objects;
+    sum.unavailable += unavailable;
   }
-  return objects;
+  return sum;
 }
 
 /** Replaces all lists with the findings of one scrub. It holds one page of keys at a time. */
@@ -67,10 +72,11 @@ export class DamageWriter {
 
   /** Writes the list of one bucket, and returns the number of its unreadable objects. */
   async write(bucketId: string, found: AsyncIterable<S3DamagedObject>): Promise<number> {
-    const summary = { objects: 0, pages: 0, checkedMs: this.#checkedMs };
+    const summary = { objects: 0, unavailable: 0, pages: 0, checkedMs: this.#checkedMs };
     const pagesMax = Math.max(1, Math.min(PAGES_MAX.bucket, PAGES_MAX.store - this.#pages));
     for await (const page of pagesOf(found)) {
       summary.objects += page.length;
+      summary.unavailable += page.filter(({ cause }) => cause === "Unavailable").length;
       if (summary.pages === pagesMax) continue;
       summary.pages += 1;
       await this.#set(pageKey(bucketId, summary.pages), PAGE.encode(page));

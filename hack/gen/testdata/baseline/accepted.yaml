@@ -12,6 +12,10 @@
   path: v1alpha1
   change: RuleAdded
   reason: The rules of the spec have moved here, and apply only once something is allocated.
+- crd: s3stores.rawstor.io
+  path: v1alpha1
+  change: RuleAdded
+  reason: The rules of the spec have moved here, and apply only once something is allocated.
 - crd: rawstorvolumes.rawstor.io
   path: v1alpha1.spec
   change: RuleAdded
