@@ -843,12 +843,16 @@ spec:
         - name: Volume
           type: string
           jsonPath: .spec.volume.name
+        - name: Former
+          type: string
+          jsonPath: .metadata.annotations.rawstor\.io/former-name
         - name: Stripe
           type: integer
           priority: 1
           jsonPath: .spec.stripe.index
         - name: Bytes
           type: integer
+          priority: 1
           jsonPath: .spec.sizeBytes
         - name: Epoch
           type: integer

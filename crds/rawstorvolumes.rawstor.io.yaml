@@ -743,7 +743,7 @@ spec:
             - rule: "!(has(oldSelf.status) && has(oldSelf.status.volumeId)) || (has(self.spec) &&
                 has(self.spec.volumeId) ? self.spec.volumeId : '') == (has(oldSelf.spec) &&
                 has(oldSelf.spec.volumeId) ? oldSelf.spec.volumeId : '')"
-              message: "spec.volumeId is immutable: make another RawstorVolume for the other volume"
+              message: "spec.volumeId is immutable: delete this RawstorVolume under Retain, and apply it again"
               fieldPath: .spec.volumeId
             - rule: "!(has(oldSelf.status) && has(oldSelf.status.volumeId)) || (has(self.spec) &&
                 has(self.spec.policy) && has(self.spec.policy.chunkSize) ?

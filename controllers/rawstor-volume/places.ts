@@ -143,6 +143,6 @@ function closedBy(
   { isGoing, isDown }: { readonly isGoing: boolean; readonly isDown: boolean },
 ): string | undefined {
   if (isGoing) return "is being deleted";
-  if (maintenance !== "None") return maintenance === "Drain" ? "is drained" : "is cordoned";
+  if (maintenance !== "None") return maintenance === "Drain" ? "is set to Drain" : "is cordoned";
   return isDown ? NOT_READY : undefined;
 }

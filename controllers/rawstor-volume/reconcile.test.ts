@@ -504,6 +504,18 @@ it("a copy that was never filled is not promoted without an acceptance", async (
   expect(world.message("Ready")).toContain("the copy on ccc is incomplete or empty");
 });
 
+it("the status says when a new copy waits for a target that is down", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  world.target("ccc", 10 * GIB);
+  world.target("a", 10 * GIB, { maintenance: "Drain" });
+  await world.clock.advance(5_000);
+  expect(world.message("Reconciling")).toBe("a copy is being made on ccc");
+  world.target("ccc", 10 * GIB, {}, false);
+  await world.clock.advance(5_000);
+  expect(world.message("Reconciling")).toContain("waits for ccc, which is unavailable");
+});
+
 it("a volume whose targets are all removed is Lost", async () => {
   await world.volumeOnTwo();
   await world.change({ kind: "made" });

@@ -58,7 +58,7 @@ export function computeStatus(
       { type: conditions.ALLOCATED, ...allocated },
       ...(isSingle ? [] : [{ type: conditions.REDUNDANT, ...redundant }]),
       ...troubles,
-      ...progress(map, ready, redundant, plan.shortage),
+      ...progress(observed, ready, redundant, plan.shortage),
     ],
     events: warningsOf(troubles, observed.volume.status?.conditions),
   };
@@ -291,7 +291,7 @@ function useWord(node: string | undefined, observed: Observed): Word {
 
 /** The condition Reconciling. Every remaining deviation eventually heals without intervention. */
 function progress(
-  map: ObservedMap | undefined,
+  { map, places }: Observed,
   ready: Word,
   redundant: Word,
   shortage: string | undefined,
@@ -302,7 +302,11 @@ function progress(
   const { growToBytes, copies = [] } = map?.spec ?? {};
   const coming = copies.find(({ state, retiring }) => state !== "Current" && retiring !== true);
   if (coming !== undefined) {
-    const message = `a copy is being made on ${coming.target}`;
+    const { target } = coming;
+    const isDown = places.some((one) => one.target === target && one.downSinceMs !== undefined);
+    const message = isDown
+      ? `a new copy waits for ${target}, which is unavailable and is replaced if it stays so`
+      : `a copy is being made on ${target}`;
     return [{ type, status: "True", reason: REASONS.Resyncing, message }];
   }
   if (shortage !== undefined && growToBytes === undefined) {

@@ -32,8 +32,9 @@ import type { FailureDomain, Locality } from "./policy.ts";
  * @printcolumns [
  *   {name: "Namespace", type: "string", jsonPath: ".spec.volume.namespace"},
  *   {name: "Volume", type: "string", jsonPath: ".spec.volume.name"},
+ *   {name: "Former", type: "string", jsonPath: ".metadata.annotations.rawstor\\.io/former-name"},
  *   {name: "Stripe", type: "integer", jsonPath: ".spec.stripe.index", priority: 1},
- *   {name: "Bytes", type: "integer", jsonPath: ".spec.sizeBytes"},
+ *   {name: "Bytes", type: "integer", jsonPath: ".spec.sizeBytes", priority: 1},
  *   {name: "Epoch", type: "integer", jsonPath: ".spec.epoch"},
  *   {name: "Target", type: "string", jsonPath: ".spec.copies[0].target"},
  *   {name: "Stale", type: "string", jsonPath: ".spec.copies[?(@.state!='Current')].target"},

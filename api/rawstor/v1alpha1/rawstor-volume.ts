@@ -63,7 +63,7 @@ import type { CopyState, SnapshotState } from "./rawstor-map.ts";
  *   },
  *   {
  *     field: "spec.volumeId", default: "", once: "status.volumeId",
- *     mend: "make another RawstorVolume for the other volume",
+ *     mend: "delete this RawstorVolume under Retain, and apply it again",
  *   },
  *   {
  *     field: "spec.policy.chunkSize", default: "Whole", once: "status.volumeId",

@@ -57,7 +57,10 @@ export function finalize(observed: Observed): TargetFinalization {
     return { kind: "waiting", reason: REASONS.Draining, message, calls };
   }
   const count = objects === 1 ? "1 object is" : `${objects} objects are`;
-  return { kind: "waiting", reason: REASONS.InUse, message: `${count} on it; ${way}`, calls };
+  const message =
+    `${count} on it; it goes once the copies of volumes have moved to other targets, and ` +
+    `condition Drained names those that remain; ${way}`;
+  return { kind: "waiting", reason: REASONS.InUse, message, calls };
 }
 
 /**

@@ -126,7 +126,10 @@ async function attach(
 ): Promise<Served> {
   try {
     const served = await volumes.attach(volumeId, context, path, { secret, dataKey });
-    if (served === undefined) throw notFound(`there is no volume ${volumeId}`);
+    if (served === undefined) {
+      const advice = "check volumeAttributes.volumeId of its PersistentVolume";
+      throw notFound(`there is no volume ${volumeId}: ${advice}`);
+    }
     return served;
   } catch (cause: unknown) {
     if (cause instanceof RawstorError && cause.code === "RAWSTOR_KEY") {
