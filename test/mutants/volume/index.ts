@@ -171,7 +171,7 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
   {
     id: "stale-copy-taken-unasked",
     breaks: "an old annotation throws away the writes of a healthy volume",
-    file: PLAN,
+    file: "controllers/rawstor-volume/plan/promotion.ts",
     find: "isStuck : served === 0;",
     replace: "isStuck : true;",
     killers: [

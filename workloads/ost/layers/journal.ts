@@ -47,13 +47,15 @@ interface Half {
   readonly position: number;
   header: HalfHeader;
   usedBytes: number;
+  /** The records at the end of `usedBytes` that the next sync writes, all in one call. */
+  readonly waiting: JournalRecord[];
   /** The part of `usedBytes` that is known to be durable. */
   syncedBytes: number;
   /** A buffer that starts with the used bytes of the page in which the next record begins. */
   readonly tail: Buffer;
   /** The layers that the records of this half name. */
   readonly layers: Set<Journaled>;
-  /** The records that are written but not yet applied. */
+  /** The records that are appended but not yet applied. */
   readonly applying: Running;
 }
 
@@ -94,6 +96,8 @@ export class Journal {
     this.#other = emptyHalf(this.#halfBytes);
     this.#sync = new GroupSync(async () => {
       disk.assertWritable();
+      this.#writeWaiting(this.#other);
+      this.#writeWaiting(this.#active);
       const startedAtMs = performance.now();
       await syncData(fd);
       disk.syncTook(performance.now() - startedAtMs);
@@ -146,7 +150,9 @@ export class Journal {
     const half = this.#active;
     await half.applying.run(async () => {
       try {
-        this.#append(half, record, lengthBytes);
+        half.waiting.push(record);
+        half.usedBytes += lengthBytes;
+        this.#timer ??= setTimeout(() => void this.checkpoint(), CHECKPOINT_AFTER_MS).unref();
         this.#enroll(half, layer);
         const { usedBytes } = half;
         await this.#sync.wait();
@@ -202,25 +208,31 @@ export class Journal {
     writeFullySync(this.#fd, page, position);
   }
 
-  #append(half: Half, record: JournalRecord, lengthBytes: number): void {
+  #writeWaiting(half: Half): void {
+    const records = half.waiting.splice(0);
+    if (records.length === 0) return;
+    const lengthBytes = records.reduce((sum, record) => sum + recordBytes(record), 0);
     const bytes = this.#disk.buffers.take(lengthBytes);
-    encodeRecord(record, { salt: half.header.salt, syncedBytes: half.syncedBytes }, bytes);
-    const tailBytes = half.usedBytes % PAGE_BYTES;
+    const head = { salt: half.header.salt, syncedBytes: half.syncedBytes };
+    let at = 0;
+    for (const record of records) {
+      encodeRecord(record, head, bytes.subarray(at, (at += recordBytes(record))));
+    }
+    const start = half.usedBytes - lengthBytes;
+    const tailBytes = start % PAGE_BYTES;
     const endBytes = tailBytes + lengthBytes;
     try {
-      writeFullySync(this.#fd, bytes, half.position + half.usedBytes);
+      writeFullySync(this.#fd, bytes, half.position + start);
     } catch (cause: unknown) {
       if (!isBadSector(cause)) throw cause;
-      // The record begins or ends within a bad sector, which only a write of the page replaces.
+      // The records begin or end within a bad sector, which only a write of the page replaces.
       const parts = [half.tail.subarray(0, tailBytes), bytes];
       const pages = Buffer.concat(parts, Math.ceil(endBytes / PAGE_BYTES) * PAGE_BYTES);
-      writeFullySync(this.#fd, pages, half.position + half.usedBytes - tailBytes);
+      writeFullySync(this.#fd, pages, half.position + start - tailBytes);
     }
     if (endBytes < PAGE_BYTES) half.tail.set(bytes, tailBytes);
     else half.tail.set(bytes.subarray(lengthBytes - (endBytes % PAGE_BYTES)));
     this.#disk.buffers.give(bytes);
-    half.usedBytes += lengthBytes;
-    this.#timer ??= setTimeout(() => void this.checkpoint(), CHECKPOINT_AFTER_MS).unref();
   }
 
   #swap(): void {
@@ -262,6 +274,7 @@ function emptyHalf(position: number): Half {
     position,
     header: newHalfHeader(0),
     usedBytes,
+    waiting: [],
     syncedBytes: 0,
     tail: Buffer.alloc(PAGE_BYTES),
     layers: new Set(),

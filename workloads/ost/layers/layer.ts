@@ -12,6 +12,7 @@ import type { ChainLayer, LayerState, ObjectId } from "#workloads/core/rawstor/o
 import { UNKNOWN_CHECKSUM } from "#workloads/core/rawstor/ost/index.ts";
 import {
   FilesError,
+  GroupSync,
   punchHole,
   syncData,
   toFilesError,
@@ -74,6 +75,8 @@ export class Layer implements ChainLayer, Journaled {
    */
   readonly #lostPages = new Set<number>();
   readonly #syncs = new SerialQueue();
+  /** Syncs blocks that no record carries. The bitmap can wait, because a replay sets its bits. */
+  readonly #dataSync = new GroupSync(() => this.#durably(syncData));
   #header: LayerHeader;
   #fd: number | undefined;
   #users = 0;
@@ -209,7 +212,7 @@ export class Layer implements ChainLayer, Journaled {
       return journal.commit(this, { layer: this.id, span: run, entries, data: bytes });
     };
     if (isInPlace) {
-      await this.sync();
+      await this.#dataSync.wait();
       await commit(span, noData);
       return;
     }
