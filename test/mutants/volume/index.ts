@@ -17,7 +17,6 @@ import { SNAPSHOT_MUTANTS } from "./snapshots.ts";
 const MAP = "api/workload/rawstor/volume/volume-map.ts";
 const MACHINE = "workloads/core/rawstor/volume/machine.ts";
 const PLACEMENT = "controllers/rawstor-volume/plan/placement.ts";
-const PLAN = "controllers/rawstor-volume/plan/plan.ts";
 const COPIES = "controllers/rawstor-volume/plan/copies.ts";
 const inMap = testsOf("api/workload/rawstor/volume/volume-map.test.ts");
 const inMachine = testsOf("workloads/core/rawstor/volume/machine.test.ts");
