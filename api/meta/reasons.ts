@@ -129,6 +129,8 @@ export const REASONS = {
   Observed: "Observed",
   Met: "Met",
   NotMet: "NotMet",
+  Unproven: "Unproven",
+  OutOfReach: "OutOfReach",
   // Reasons that only Events use.
   Applied: "Applied",
   Reverted: "Reverted",
