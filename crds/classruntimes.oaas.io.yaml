@@ -487,6 +487,10 @@ spec:
                         - Disabled
                         - Observe
                         - Enforce
+                    reserve:
+                      description: "With Enforce: the pods for throughputRps run even without load. scale.max,
+                        maxReplicas, the budget and scale.min 0 win over it. Default false."
+                      type: boolean
                     stabilitySeconds:
                       description: How long a recommendation must stand before it is applied. Default 30 to add function
                         pods, else 180.
@@ -4218,6 +4222,167 @@ spec:
                       description: Requests of all pods beside constraints.budget.
                       type: string
                       maxLength: 512
+                    capacity:
+                      description: What each stage can serve. Set for a class with a throughput goal.
+                      type: object
+                      properties:
+                        bottleneck:
+                          description: The stage that is lowest beside its part of the goal.
+                          type: object
+                          properties:
+                            basis:
+                              description: Source of that figure.
+                              type: string
+                              enum:
+                                - Measured
+                                - Estimated
+                                - Assumed
+                            message:
+                              description: How it was computed.
+                              type: string
+                              maxLength: 256
+                            name:
+                              description: Function, or "collection" for the data.
+                              type: string
+                              pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                              maxLength: 128
+                            stage:
+                              description: The kind of limit.
+                              type: string
+                              enum:
+                                - Concurrency
+                                - Cpu
+                                - MaxConcurrency
+                                - Object
+                                - Data
+                            throughputRps:
+                              description: Calls per second.
+                              type: string
+                              pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                              minLength: 1
+                              maxLength: 25
+                          required:
+                            - basis
+                            - message
+                            - name
+                            - stage
+                            - throughputRps
+                        stages:
+                          description: All stages that are known.
+                          type: array
+                          items:
+                            description: One limit on the calls of a function or of the data.
+                            type: object
+                            properties:
+                              basis:
+                                description: Source of that figure.
+                                type: string
+                                enum:
+                                  - Measured
+                                  - Estimated
+                                  - Assumed
+                              message:
+                                description: How it was computed.
+                                type: string
+                                maxLength: 256
+                              name:
+                                description: Function, or "collection" for the data.
+                                type: string
+                                pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                                maxLength: 128
+                              stage:
+                                description: The kind of limit.
+                                type: string
+                                enum:
+                                  - Concurrency
+                                  - Cpu
+                                  - MaxConcurrency
+                                  - Object
+                                  - Data
+                              throughputRps:
+                                description: Calls per second.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                            required:
+                              - basis
+                              - message
+                              - name
+                              - stage
+                              - throughputRps
+                          maxItems: 320
+                          x-kubernetes-list-type: atomic
+                      required:
+                        - bottleneck
+                        - stages
+                    estimates:
+                      description: The figures from which the capacity is computed.
+                      type: array
+                      items:
+                        description: What the calls of a function or of the data have shown. It outlasts times without
+                          calls.
+                        type: object
+                        properties:
+                          cpuMs:
+                            description: CPU time of a call.
+                            type: string
+                            pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                            minLength: 1
+                            maxLength: 25
+                          name:
+                            description: Function, or "collection" for the data.
+                            type: string
+                            pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                            maxLength: 128
+                          runMs:
+                            description: Mean time of a call in a pod.
+                            type: string
+                            pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                            minLength: 1
+                            maxLength: 25
+                          served:
+                            description: The highest rate that was served within the other goals.
+                            type: object
+                            properties:
+                              pods:
+                                description: The minimum of pods at that time.
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                maximum: 2147483647
+                              throughputRps:
+                                description: Calls per second.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              version:
+                                description: The version that served.
+                                type: string
+                                maxLength: 64
+                            required:
+                              - pods
+                              - throughputRps
+                              - version
+                          share:
+                            description: Its share of the calls of the class.
+                            type: string
+                            pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                            minLength: 1
+                            maxLength: 25
+                          time:
+                            description: The round of queries that last changed it.
+                            type: string
+                            format: date-time
+                            maxLength: 64
+                        required:
+                          - name
+                          - time
+                      maxItems: 128
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
                     memory:
                       description: Records that enforcement keeps for each function.
                       type: array

@@ -1365,6 +1365,10 @@ spec:
                               - Disabled
                               - Observe
                               - Enforce
+                          reserve:
+                            description: "With Enforce: the pods for throughputRps run even without load. scale.max,
+                              maxReplicas, the budget and scale.min 0 win over it. Default false."
+                            type: boolean
                           stabilitySeconds:
                             description: How long a recommendation must stand before it is applied. Default 30 to add function
                               pods, else 180.

@@ -13,6 +13,7 @@ import type {
   Time,
 } from "../../meta/index.ts";
 
+import type { NfrCapacity, NfrEstimate } from "./capacity.ts";
 import type { BindingName, ObjectIds, IndexDefinition, ResolvedClass } from "./class-spec.ts";
 import type { CollectionShape, ShardType, SurvivedFailure } from "./collection-spec.ts";
 import type { DurableCalls } from "./durable-calls.ts";
@@ -463,6 +464,16 @@ export interface NfrStatus {
    * @x-kubernetes-list-map-keys ["name"]
    */
   readonly observed?: readonly NfrObservation[];
+  /** What each stage can serve. Set for a class with a throughput goal. */
+  readonly capacity?: NfrCapacity;
+  /**
+   * The figures from which the capacity is computed.
+   *
+   * @maxItems 128
+   * @x-kubernetes-list-type map
+   * @x-kubernetes-list-map-keys ["name"]
+   */
+  readonly estimates?: readonly NfrEstimate[];
   /**
    * Values that would meet the requirements.
    *

@@ -1,5 +1,6 @@
 // Public exports of oaas.io/v1alpha1: the types, identities and defaults of its kinds.
 export type * from "./callers.ts";
+export type * from "./capacity.ts";
 export type * from "./class-runtime.ts";
 export type * from "./class-spec.ts";
 export type * from "./collection-spec.ts";

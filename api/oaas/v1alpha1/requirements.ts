@@ -100,6 +100,11 @@ export interface Enforcement {
   /** Disabled, Observe (recommend in status), Enforce (act). Default Observe. */
   readonly mode?: EnforcementMode;
   /**
+   * With Enforce: the pods for throughputRps run even without load. scale.max, maxReplicas, the
+   * budget and scale.min 0 win over it. Default false.
+   */
+  readonly reserve?: boolean;
+  /**
    * Settings that Enforce may change. Default FunctionReplicas. FunctionCpu and FunctionMemory
    * move requests between the spec's value and the limit. DataReplicas and Partitions only rise.
    * Values raised in these four stay in every mode, until the spec asks for as much.

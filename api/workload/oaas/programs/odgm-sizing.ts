@@ -17,3 +17,11 @@ export const ODGM_RESOURCES = { requests: ODGM_REQUESTS, limits: { memory: "512M
  * - 4,017 operations with three Mst replicas (the same table, 1,024 bytes).
  */
 export const PARTITION_RPS = 4_000;
+
+/**
+ * Calls of methods per second that one partition is planned to serve: just below the 774 keyed
+ * writes that `npm run bench -- classes` measured with three Raft members and 64 callers
+ * (docs/benchmarks/classes.md, "Figures of method calls"). It plans only new data, so a new value
+ * splits no existing partition.
+ */
+export const PARTITION_METHOD_RPS = 700;

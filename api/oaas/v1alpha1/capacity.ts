@@ -1,0 +1,75 @@
+// The calls per second that a class can serve, as its status reports them.
+
+import type { DecimalString, Int32, Time } from "../../meta/index.ts";
+
+import type { BindingName } from "./class-spec.ts";
+
+/** The calls per second that each stage can serve with the pods that run without load. */
+export interface NfrCapacity {
+  /** The stage that is lowest beside its part of the goal. */
+  readonly bottleneck: NfrStage;
+  /**
+   * All stages that are known.
+   *
+   * @maxItems 320
+   * @x-kubernetes-list-type atomic
+   */
+  readonly stages: readonly NfrStage[];
+}
+
+/** One limit on the calls of a function or of the data. */
+export interface NfrStage {
+  /** Function, or "collection" for the data. */
+  readonly name: BindingName;
+  /** The kind of limit. */
+  readonly stage: CapacityStage;
+  /** Calls per second. */
+  readonly throughputRps: DecimalString;
+  /** Source of that figure. */
+  readonly basis: CapacityBasis;
+  /**
+   * How it was computed.
+   *
+   * @maxLength 256
+   */
+  readonly message: string;
+}
+
+/**
+ * Concurrency: the calls that the pods run at once. Cpu: their cores. MaxConcurrency: the limit of
+ * the callers. Object: one object that runs a call at a time. Data: partitions and data pods.
+ */
+export type CapacityStage = "Concurrency" | "Cpu" | "MaxConcurrency" | "Object" | "Data";
+
+/** Measured: this rate was served. Estimated: from the cost of a call. Assumed: from a benchmark. */
+export type CapacityBasis = "Measured" | "Estimated" | "Assumed";
+
+/** What the calls of a function or of the data have shown. It outlasts times without calls. */
+export interface NfrEstimate {
+  /** Function, or "collection" for the data. */
+  readonly name: BindingName;
+  /** Mean time of a call in a pod. */
+  readonly runMs?: DecimalString;
+  /** CPU time of a call. */
+  readonly cpuMs?: DecimalString;
+  /** Its share of the calls of the class. */
+  readonly share?: DecimalString;
+  /** The highest rate that was served within the other goals. */
+  readonly served?: NfrProof;
+  /** The round of queries that last changed it. */
+  readonly time: Time;
+}
+
+/** A rate that was served for a minute. It ends with a new version or a lower minimum of pods. */
+export interface NfrProof {
+  /** Calls per second. */
+  readonly throughputRps: DecimalString;
+  /** The minimum of pods at that time. */
+  readonly pods: Int32;
+  /**
+   * The version that served.
+   *
+   * @maxLength 64
+   */
+  readonly version: string;
+}
