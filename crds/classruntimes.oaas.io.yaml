@@ -4320,8 +4320,7 @@ spec:
                       description: The figures from which the capacity is computed.
                       type: array
                       items:
-                        description: What the calls of a function or of the data have shown. It outlasts times without
-                          calls.
+                        description: The cost of the calls of a function. It outlasts times without calls or metrics.
                         type: object
                         properties:
                           cpuMs:
@@ -4331,10 +4330,16 @@ spec:
                             minLength: 1
                             maxLength: 25
                           name:
-                            description: Function, or "collection" for the data.
+                            description: The function.
                             type: string
                             pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                             maxLength: 128
+                          pods:
+                            description: The pods that its goal needs, before any bound.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
                           runMs:
                             description: Mean time of a call in a pod.
                             type: string
@@ -4342,7 +4347,7 @@ spec:
                             minLength: 1
                             maxLength: 25
                           served:
-                            description: The highest rate that was served within the other goals.
+                            description: Set once it has served its own throughputRps.
                             type: object
                             properties:
                               pods:
@@ -4366,19 +4371,18 @@ spec:
                               - throughputRps
                               - version
                           share:
-                            description: Its share of the calls of the class.
+                            description: Its share of the calls of the class's functions.
                             type: string
                             pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
                             minLength: 1
                             maxLength: 25
                           time:
-                            description: The round of queries that last changed it.
+                            description: The round of queries that last changed a cost or the share.
                             type: string
                             format: date-time
                             maxLength: 64
                         required:
                           - name
-                          - time
                       maxItems: 128
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
@@ -4731,6 +4735,30 @@ spec:
                           - target
                       maxItems: 256
                       x-kubernetes-list-type: atomic
+                    served:
+                      description: Set once the class has served spec.requirements.throughputRps.
+                      type: object
+                      properties:
+                        pods:
+                          description: The minimum of pods at that time.
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                        throughputRps:
+                          description: Calls per second.
+                          type: string
+                          pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                          minLength: 1
+                          maxLength: 25
+                        version:
+                          description: The version that served.
+                          type: string
+                          maxLength: 64
+                      required:
+                        - pods
+                        - throughputRps
+                        - version
                     summary:
                       description: Measured value beside its goal, for the function that is furthest from its goals.
                       type: string

@@ -159,6 +159,7 @@ export function observe(
     siblings: observeSiblings(runtime, reader),
     ...observeTrust(runtime, reader, rules),
     missingRoute: rules.missingRoute?.(namespace, runtime.spec.class),
+    gatewayCount: rules.gateways()?.length,
     gatewayFaults: rules.gatewayFaults?.(namespace, runtime.spec.class),
     restriction: observeRestriction(namespace, reader, defaults),
     allowedPodSettings: defaults.allowedPodSettings,

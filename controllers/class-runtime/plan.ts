@@ -51,6 +51,7 @@ import type { FunctionPlan, ObservedEnvironment, ObservedRuntime } from "./plan/
 import { budgetProblems, withinBudget } from "./plan/goals/budget.ts";
 import { goalsOf, isEnforced, planGoals, type ClassGoals } from "./plan/goals/class-goals.ts";
 import type { DataShape } from "./plan/goals/data.ts";
+import { partitionsWithPods, reserveDataPods } from "./plan/goals/data-pods.ts";
 import { readMemory } from "./plan/goals/memory.ts";
 import { DATA_NAME, entryOf, raisedOf } from "./plan/goals/raised.ts";
 import { planRaises, type RaisePlan } from "./plan/goals/raises.ts";
@@ -150,10 +151,13 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
   const { wait, calls }: BundlePlan =
     halt === undefined ? planCode(observed, wanted) : { wait: undefined, calls: [] };
   const methods = methodsOf(observed.runtime, observed.pods);
-  const names = namesOfFunctions(observed.runtime, methods);
+  const bound = bindingsOfFunctions(observed.runtime, methods);
+  const namesOf = ({ spec: fn }: FunctionPlan) =>
+    (bound.get(fn.name) ?? []).map(({ name }) => name);
   const raised = raisedOf(observed);
   // The OdgmGroup decides the shape of a site.
-  const collection = planCollection(observed, template, spec.collection?.group ? [] : raised);
+  const shape = planCollection(observed, template, spec.collection?.group ? [] : raised);
+  const collection = shape && { ...shape, nodes: reserveDataPods(observed, placed, shape) };
   const unraised = placed
     .map((fn) => (wait && fn.spec.provision?.code ? { ...fn, awaitsCode: true } : fn))
     .map((fn) => withGoals(observed, fn))
@@ -161,10 +165,10 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
     .map((fn) => withFunctionUrl(observed, fn));
   const sized = unraised.map((fn) => withRaisedRequests(fn, raised));
   const functions = withinBudget(observed, { functions: sized, nodes: collection?.nodes ?? 0 })
-    .map((fn) => planVersion(observed, fn, names.get(fn.spec.name) ?? [], now))
+    .map((fn) => planVersion(observed, fn, namesOf(fn), now))
     .map((fn) => withExceptions(observed, fn))
     .map((fn) => withSleep(observed, fn, halt !== undefined || fn.awaitsCode === true, now));
-  const goals = planGoals(observed, functions, names, now);
+  const goals = planGoals(observed, functions, bound, now);
   const isHalted = halt !== undefined || wait !== undefined;
   return {
     halt,
@@ -207,17 +211,17 @@ function planCode(observed: ObservedRuntime, wanted: readonly FunctionPlan[]): B
   return planBundles(observed, wanted);
 }
 
-/** Returns the names under which each function is called. */
-function namesOfFunctions(
+/** Returns the bindings under which each function is called. */
+function bindingsOfFunctions(
   runtime: ClassRuntime,
   methods: readonly MethodStatus[],
-): ReadonlyMap<string, readonly string[]> {
-  const names = new Map<string, string[]>();
+): ReadonlyMap<string, readonly FunctionBinding[]> {
+  const bound = new Map<string, FunctionBinding[]>();
   for (const binding of bindingsOf(runtime, methods)) {
     const target = binding.function ?? binding.name;
-    names.set(target, [...(names.get(target) ?? []), binding.name]);
+    bound.set(target, [...(bound.get(target) ?? []), binding]);
   }
-  return names;
+  return bound;
 }
 
 /** Applies the replica count that goals have chosen for the function, as recorded in status. */
@@ -419,7 +423,11 @@ function planCollection(
   const partitions = Math.max(written.partitions, split?.target ?? 0);
   const replicas = Math.max(written.replicas, raisedReplicas);
   // A pod beyond partitions * replicas would hold nothing.
-  const planned = Math.max(replicas, Math.min(dataNodes[template], partitions * replicas));
+  const spread = Math.max(
+    partitionsWithPods(observed.runtime, written.partitions),
+    split?.target ?? 0,
+  );
+  const planned = Math.max(replicas, Math.min(dataNodes[template], spread * replicas));
   // The stores also count while the class is disabled, and when retained data is used again.
   const { spec: before, status } = observed.collection ?? {};
   const remembered = Math.max(before?.nodes ?? 0, status?.storeCount ?? 0, split?.nodes ?? 0);

@@ -34,7 +34,8 @@ import { addressOf, elsewhere } from "./status/address.ts";
 import { callsStatus } from "./status/calls.ts";
 import { withConnections } from "./status/connections.ts";
 import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
-import { goalsEvents, goalsStatus, type GoalsEvent } from "./status/goals.ts";
+import { goalsEvents, goalsStatus } from "./status/goals.ts";
+import { metEvents, type GoalsEvent } from "./status/goals-met.ts";
 import { judgeKnativeService } from "./status/knative.ts";
 import { protectionStatus } from "./status/protection.ts";
 import { replicationConditions } from "./status/replication.ts";
@@ -130,7 +131,12 @@ export function computeStatus(
       ...calls.conditions,
       ...mirrorPodFaults([observed.collection]),
     ],
-    events: [...goalsEvents(observed, plan), ...calls.events, ...retained.events],
+    events: [
+      ...goalsEvents(observed, plan),
+      ...metEvents(observed.runtime, goals.conditions),
+      ...calls.events,
+      ...retained.events,
+    ],
   };
 }
 

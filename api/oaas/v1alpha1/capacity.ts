@@ -41,26 +41,31 @@ export interface NfrStage {
  */
 export type CapacityStage = "Concurrency" | "Cpu" | "MaxConcurrency" | "Object" | "Data";
 
-/** Measured: this rate was served. Estimated: from the cost of a call. Assumed: from a benchmark. */
+/** Measured: from a served rate. Estimated: from the cost of a call. Assumed: from a benchmark. */
 export type CapacityBasis = "Measured" | "Estimated" | "Assumed";
 
-/** What the calls of a function or of the data have shown. It outlasts times without calls. */
+/** The cost of the calls of a function. It outlasts times without calls or metrics. */
 export interface NfrEstimate {
-  /** Function, or "collection" for the data. */
+  /** The function. */
   readonly name: BindingName;
   /** Mean time of a call in a pod. */
   readonly runMs?: DecimalString;
   /** CPU time of a call. */
   readonly cpuMs?: DecimalString;
-  /** Its share of the calls of the class. */
+  /** Its share of the calls of the class's functions. */
   readonly share?: DecimalString;
-  /** The highest rate that was served within the other goals. */
+  /** The pods that its goal needs, before any bound. */
+  readonly pods?: Int32;
+  /** Set once it has served its own throughputRps. */
   readonly served?: NfrProof;
-  /** The round of queries that last changed it. */
-  readonly time: Time;
+  /** The round of queries that last changed a cost or the share. */
+  readonly time?: Time;
 }
 
-/** A rate that was served for a minute. It ends with a new version or a lower minimum of pods. */
+/**
+ * A rate that was served for a minute within the other goals. It ends with a new version or a lower
+ * minimum of pods.
+ */
 export interface NfrProof {
   /** Calls per second. */
   readonly throughputRps: DecimalString;

@@ -13,7 +13,7 @@ import type {
   Time,
 } from "../../meta/index.ts";
 
-import type { NfrCapacity, NfrEstimate } from "./capacity.ts";
+import type { NfrCapacity, NfrEstimate, NfrProof } from "./capacity.ts";
 import type { BindingName, ObjectIds, IndexDefinition, ResolvedClass } from "./class-spec.ts";
 import type { CollectionShape, ShardType, SurvivedFailure } from "./collection-spec.ts";
 import type { DurableCalls } from "./durable-calls.ts";
@@ -474,6 +474,8 @@ export interface NfrStatus {
    * @x-kubernetes-list-map-keys ["name"]
    */
   readonly estimates?: readonly NfrEstimate[];
+  /** Set once the class has served spec.requirements.throughputRps. */
+  readonly served?: NfrProof;
   /**
    * Values that would meet the requirements.
    *

@@ -151,6 +151,8 @@ export interface ObservedRuntime {
   readonly caRenewal?: RenewCa | undefined;
   /** Why a gateway may not route the class yet. */
   readonly missingRoute?: string | undefined;
+  /** The number of gateway pods; undefined until it is known. */
+  readonly gatewayCount?: number | undefined;
   readonly gatewayFaults?: GatewayFaults | undefined;
   readonly restriction?: ObservedRestriction | undefined;
 }

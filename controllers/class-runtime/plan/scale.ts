@@ -69,6 +69,11 @@ export function isSizedForAutoscaler(scale: ScalePlan | undefined): boolean {
   return scale?.kind === "fixed" ? scale.awaitsMetricsApi === true : scale?.kind === "autoscaled";
 }
 
+/** The pods that run without load. */
+export function minOf(scale: ScalePlan): number {
+  return scale.kind === "fixed" ? scale.replicas : scale.min;
+}
+
 /** The range within which goals may change the number of a function's pods. */
 export interface ScaleBounds {
   readonly min: number;

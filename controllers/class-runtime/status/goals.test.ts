@@ -223,6 +223,7 @@ describe("enforcement", () => {
     expect(world.pass(measure(slow, world.nowMs)).hasPendingScaling).toBe(false);
     expect(world.replicas).toBe(2);
     expect(world.events).toEqual([
+      "resize: p95 180 ms, goal 100 ms, 50 % of calls late",
       expect.stringMatching(/^resize: FunctionReplicas from 1 to 2: p95 180 ms/),
     ]);
   });

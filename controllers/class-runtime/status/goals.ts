@@ -13,20 +13,14 @@ import type {
 import { compareText, nonEmpty, present } from "#controllers/objects/index.ts";
 
 import type { ObservedRuntime, RuntimePlan } from "../plan.ts";
-import type { ClassGoals, Measurement } from "../plan/goals/class-goals.ts";
-import { hasGoals, type Verdict } from "../plan/goals/judge.ts";
+import type { ClassGoals } from "../plan/goals/class-goals.ts";
+import { hasGoals } from "../plan/goals/judge.ts";
+import type { Measurement } from "../plan/goals/measurement.ts";
 import { decimal, formatTime, writeApplied, writeMemory } from "../plan/goals/memory.ts";
 import { entryOf } from "../plan/goals/raised.ts";
 import type { RaisePlan } from "../plan/goals/raises.ts";
 import { formatAmount } from "../plan/goals/requests.ts";
-
-/** The Event that reports one change made to meet a goal. */
-export interface GoalsEvent {
-  readonly type: "Normal" | "Warning";
-  readonly reason: string;
-  readonly action: string;
-  readonly message: string;
-}
+import { isWatched, metCondition, summaryOf, type GoalsEvent } from "./goals-met.ts";
 
 /** The status fields and conditions of goals. */
 export interface GoalsStatus {
@@ -38,7 +32,6 @@ export interface GoalsStatus {
 const REFRESH_MS = 60_000;
 /** The refresh interval of the figures of a class without goals. */
 const REFRESH_IDLE_MS = 300_000;
-const SUMMARY_MAX = 256;
 const MESSAGE_MAX = 2_000;
 
 /** The status of the goals: measured and wanted values, and the state of their enforcement. */
@@ -101,6 +94,8 @@ function isStillTold(next: GoalsStatus, before: Before, goals: ClassGoals) {
   return (
     textOf(next.nfr?.applied) === textOf(before?.nfr?.applied) &&
     textOf(next.nfr?.pending) === textOf(before?.nfr?.pending) &&
+    textOf(next.nfr?.estimates) === textOf(before?.nfr?.estimates) &&
+    textOf(next.nfr?.served) === textOf(before?.nfr?.served) &&
     next.nfr?.budget === before?.nfr?.budget &&
     textOf(next.nfr?.memory) === textOf(before?.nfr?.memory) &&
     textOf(namesOf(next.nfr)) === textOf(namesOf(before?.nfr)) &&
@@ -109,11 +104,6 @@ function isStillTold(next: GoalsStatus, before: Before, goals: ClassGoals) {
       return condition?.status === draft.status && condition.reason === draft.reason;
     })
   );
-}
-
-/** True if a function or the data has a goal. */
-function isWatched({ functions, data }: ClassGoals): boolean {
-  return [...functions, data].some((one) => one !== undefined && hasGoals(one.goals));
 }
 
 /** Serializes a value independently of key order, because the API server sorts keys. */
@@ -146,6 +136,9 @@ function nfrOf(
       goals.figures === undefined && goals.mode !== "Disabled"
         ? nonEmpty(before?.observed)
         : nonEmpty(measured.flatMap((one) => observationOf(one, goals))),
+    capacity: goals.throughput.capacity,
+    estimates: nonEmpty(goals.throughput.estimates),
+    served: goals.throughput.served,
     recommended:
       goals.figures === undefined && goals.mode !== "Enforce"
         ? undefined
@@ -189,9 +182,11 @@ function recommendationsOf(
   { proposals }: RaisePlan,
   before: NfrStatus | undefined,
 ): readonly NfrDecision[] {
-  const replicas = functions.flatMap(({ name, decision, goals }) => {
-    if (figures === undefined || decision === undefined || !hasGoals(goals)) return [];
-    const { wanted, why: basis } = decision;
+  const replicas = functions.flatMap(({ name, decision, goals, sizing }) => {
+    const { need } = sizing ?? {};
+    const advice = need !== undefined && need.wanted >= (decision?.wanted ?? 0) ? need : decision;
+    if (figures === undefined || advice === undefined || !hasGoals(goals)) return [];
+    const { wanted, why: basis } = advice;
     return [{ name, dimension: "FunctionReplicas" as const, wanted, basis }];
   });
   return [...replicas, ...proposals].map(({ name, dimension, wanted: target, basis }) => {
@@ -214,60 +209,12 @@ function appliedOf(
   return [recorded?.target === next.target && recorded.time === next.time ? recorded : next];
 }
 
-/** The verdict that matters most, with the function that it is about. */
-function worstOf({
-  functions,
-  data,
-}: ClassGoals): (Verdict & { readonly name: string }) | undefined {
-  const rank = { Missed: 0, Unknown: 1, Met: 2, Easy: 3 };
-  const [worst] = [...functions, ...(data === undefined ? [] : [data])]
-    .flatMap(({ name, verdicts }) => verdicts.map((verdict) => ({ ...verdict, name })))
-    .toSorted((a, b) => rank[a.kind] - rank[b.kind] || b.factor - a.factor);
-  return worst;
-}
-
-function summaryOf(goals: ClassGoals): string | undefined {
-  if (goals.mode === "Disabled" || !isWatched(goals)) return undefined;
-  const worst = worstOf(goals);
-  return worst === undefined ? "unknown" : `${worst.name}: ${worst.summary}`.slice(0, SUMMARY_MAX);
-}
-
 function conditionsOf(observed: ObservedRuntime, goals: ClassGoals): readonly ConditionDraft[] {
-  const draft = (
-    type: string,
-    status: ConditionDraft["status"],
-    reason: string,
-    message: string,
-  ): ConditionDraft => ({ type, status, reason, message: message.slice(0, MESSAGE_MAX) });
   const seen = observedCondition(observed, goals);
-  const isSeen = seen.status === "True";
-  const measured = [...goals.functions, ...(goals.data === undefined ? [] : [goals.data])];
-  const missed = measured.filter(({ verdicts }) => verdicts[0]?.kind === "Missed");
-  const observedDraft = draft(types.NFR_OBSERVED, seen.status, seen.reason, seen.message);
-  const met = (status: ConditionDraft["status"], reason: string, message: string) => [
-    observedDraft,
-    draft(types.NFR_MET, status, reason, message),
-  ];
-  if (!isWatched(goals))
-    return met("Unknown", REASONS.NoData, "no goals: spec.requirements has none");
-  if (!isSeen) return met("Unknown", seen.reason, seen.message);
-  if (missed.length > 0) {
-    return met("False", REASONS.NotMet, missed.map((one) => wordsOf(one)).join("; "));
-  }
-  const worst = worstOf(goals);
-  if (worst === undefined || worst.kind === "Unknown") {
-    const message =
-      worst === undefined ? "no calls were measured" : `${worst.name}: ${worst.summary}`;
-    return met("Unknown", REASONS.NoData, message);
-  }
-  return met("True", REASONS.Met, `${worst.name}: ${worst.summary}`);
-}
-
-/** Describes a missed goal, or the action that is taken about it. */
-function wordsOf({ name, verdicts, decision, isEnforced }: Measurement): string {
-  const [worst] = verdicts;
-  const reason = isEnforced ? decision?.why : undefined;
-  return `${name}: ${reason ?? worst?.summary ?? ""}`;
+  return [
+    { type: types.NFR_OBSERVED, ...seen },
+    { type: types.NFR_MET, ...metCondition(goals, seen) },
+  ].map((draft) => ({ ...draft, message: draft.message.slice(0, MESSAGE_MAX) }));
 }
 
 function observedCondition(

@@ -10,6 +10,7 @@ import type {
   ClassRuntimeSpec,
   Enforcement,
   EnforcementMode,
+  FunctionBinding,
   FunctionRequirements,
   FunctionSpec,
   OdgmCollection,
@@ -20,32 +21,17 @@ import { collectionNames, podOwnerName } from "#api/workload/oaas/programs/odgm-
 import { functionChildName } from "../../render/names.ts";
 import { judgeWorkload, readySinceMs } from "../../status/workload.ts";
 import type { FunctionPlan, ObservedRuntime } from "../observed.ts";
-import { boundsOfScale, type ScalePlan } from "../scale.ts";
-import type { CallFigures, ClassFigures, PodFigures } from "./figures.ts";
+import { boundsOfScale, minOf } from "../scale.ts";
+import type { ClassFigures } from "./figures.ts";
 import { freshFigures, lagOf, sumCalls, sumPods } from "./figures.ts";
-import { hasGoals, judgeGoals, type Goals, type Verdict } from "./judge.ts";
+import { hasGoals, judgeGoals, type Goals } from "./judge.ts";
+import type { Measurement } from "./measurement.ts";
 import { readMemory } from "./memory.ts";
 import { DATA_NAME } from "./raised.ts";
-import { decideReplicas, type Pace, type PodState, type ReplicaDecision } from "./replicas.ts";
-
-/** The metrics and verdicts of one function or of the class's data. */
-export interface Measurement {
-  readonly name: string;
-  readonly goals: Goals;
-  /** The call metrics; undefined if there are no fresh ones. */
-  readonly seen: CallFigures | undefined;
-  /** The total resource usage of the `readyPods` ready pods. */
-  readonly usage: PodFigures;
-  readonly readyPods: number;
-  /** One verdict per goal, the worst first; empty without call metrics. */
-  readonly verdicts: readonly Verdict[];
-  /** The state of the pods; absent for the data and for functions without a Deployment. */
-  readonly state?: PodState;
-  /** The scaling decision; absent for the data and for functions without a Deployment. */
-  readonly decision?: ReplicaDecision;
-  /** True if the operator applies `decision`; otherwise it is only a recommendation. */
-  readonly isEnforced: boolean;
-}
+import { decideReplicas, type Pace, type PodState } from "./replicas.ts";
+import { decideReserved, isReserved } from "./reserve.ts";
+import { sizeFunction } from "./sizing.ts";
+import { judgeThroughput, type Throughput } from "./throughput.ts";
 
 /** The evaluation of all goals of a class in one reconcile pass. */
 export interface ClassGoals {
@@ -53,6 +39,7 @@ export interface ClassGoals {
   readonly figures: ClassFigures | undefined;
   readonly functions: readonly Measurement[];
   readonly data: Measurement | undefined;
+  readonly throughput: Throughput;
 }
 
 /** Combines the requirements of a function and of its class; the stricter value of each counts. */
@@ -83,28 +70,25 @@ export function isEnforced(spec: ClassRuntimeSpec, fn: FunctionSpec): boolean {
 
 /**
  * Evaluates the goals of every served function and of the data. `functions` carry the pod counts
- * that are currently applied; `bindings` maps each function to the names under which it is called.
+ * that are currently applied; `bindings` maps each function to those under which it is called.
  */
 export function planGoals(
   observed: ObservedRuntime,
   functions: readonly FunctionPlan[],
-  bindings: ReadonlyMap<string, readonly string[]>,
+  bindings: ReadonlyMap<string, readonly FunctionBinding[]>,
   now: Date,
 ): ClassGoals {
   const { runtime, measured } = observed;
   const { mode } = effectiveEnforcement(runtime.spec.enforcement);
   const figures = mode === "Disabled" ? undefined : freshFigures(measured, now.getTime());
-  return {
-    mode,
-    figures,
-    functions: functions
-      .filter((fn) => fn.served)
-      .map((fn) => {
-        const names = bindings.get(fn.spec.name) ?? [];
-        return measureFunction(observed, fn, { figures, names, nowMs: now.getTime() });
-      }),
-    data: measureData(observed, figures),
-  };
+  const nowMs = now.getTime();
+  const served = functions.filter((fn) => fn.served);
+  const judged = served.map((fn) =>
+    measureFunction(observed, fn, { figures, bindings: bindings.get(fn.spec.name) ?? [], nowMs }),
+  );
+  const data = measureData(observed, figures);
+  const throughput = judgeThroughput(observed, { functions: judged, data, figures });
+  return { mode, figures, functions: judged, data, throughput };
 }
 
 /** True if this pass has decided on a pod count that the next pass must apply. */
@@ -127,8 +111,8 @@ const ASLEEP: PodState = { kind: "Frozen", why: "it is scaled to zero" };
 
 interface FunctionMetrics {
   readonly figures: ClassFigures | undefined;
-  /** The names of the bindings under which the function is called. */
-  readonly names: readonly string[];
+  /** The bindings under which the function is called. */
+  readonly bindings: readonly FunctionBinding[];
   readonly nowMs: number;
 }
 
@@ -137,16 +121,17 @@ function measureFunction(
   fn: FunctionPlan,
   given: FunctionMetrics,
 ): Measurement {
-  const { figures, names, nowMs } = given;
+  const { figures, bindings, nowMs } = given;
   const { runtime } = observed;
   const { name } = fn.spec;
   const goals = goalsOf(fn.spec, runtime.spec.requirements);
-  const calls = names.flatMap((binding) => figures?.calls.get(binding) ?? []);
+  const calls = bindings.flatMap((binding) => figures?.calls.get(binding.name) ?? []);
   const seen = calls.length === 0 ? undefined : sumCalls(calls);
   const followsGoals = isEnforced(runtime.spec, fn.spec);
   if (fn.scale === undefined) {
     const verdicts = seen === undefined ? [] : judgeGoals(goals, seen, 1);
-    return { name, goals, seen, usage: {}, readyPods: 0, verdicts, isEnforced: false };
+    const sizing = sizeFunction(observed, fn, { ...given, seen, usage: {}, pods: [] });
+    return { name, goals, seen, usage: {}, readyPods: 0, verdicts, isEnforced: false, sizing };
   }
   const deploymentName = functionChildName(runtime, "Deployment", name);
   const deployment = observed.deployments.get(deploymentName);
@@ -158,34 +143,28 @@ function measureFunction(
   const memory = followsGoals ? readMemory(runtime.status?.nfr, name) : { target: undefined };
   const bounds = fn.bounds ?? boundsOfScale(fn.scale, fn.spec, runtime.spec.constraints);
   const state = fn.sleep?.state === "Asleep" ? ASLEEP : podState(observed, fn, deployment, pods);
-  const decision = decideReplicas(
-    { ...memory, target: memory.target ?? (followsGoals ? minOf(fn.scale) : count) },
-    {
-      nowMs,
-      goals,
-      seen,
-      lagMs: lagOf(figures),
-      pods: count,
-      state,
-      ...bounds,
-      ...pacesOf(runtime.spec.enforcement),
-    },
-  );
+  const isOurs = !observed.foreignAutoscaled?.has(deploymentName);
+  const max = isOurs ? bounds.max : undefined;
+  const sizing = sizeFunction(observed, fn, { ...given, seen, usage, pods, state, max });
+  const before = { ...memory, target: memory.target ?? (followsGoals ? minOf(fn.scale) : count) };
+  const paces = pacesOf(runtime.spec.enforcement);
+  const lagMs = lagOf(figures);
+  const input = { nowMs, goals, seen, lagMs, pods: count, state, ...bounds, ...paces };
+  const reserved = followsGoals && isOurs && isReserved(runtime.spec, fn.spec) ? sizing : undefined;
+  // Calls within scale.concurrency are running, not waiting.
+  const slots = count * (reserved?.concurrency ?? 1);
   return {
     name,
     goals,
     seen,
     usage,
-    verdicts: seen === undefined ? [] : judgeGoals(goals, seen, count),
+    verdicts: seen === undefined ? [] : judgeGoals(goals, seen, slots),
     readyPods: readyNames(pods).length,
     state,
-    decision,
-    isEnforced: followsGoals && !observed.foreignAutoscaled?.has(deploymentName),
+    decision: reserved ? decideReserved(before, input, reserved) : decideReplicas(before, input),
+    isEnforced: followsGoals && isOurs,
+    sizing,
   };
-}
-
-function minOf(scale: ScalePlan): number {
-  return scale.kind === "fixed" ? scale.replicas : scale.min;
 }
 
 /**

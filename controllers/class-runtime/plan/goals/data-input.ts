@@ -90,7 +90,7 @@ function missedGoal({ functions, data }: ClassGoals): string | undefined {
 }
 
 /** The upper bounds on the number of data pods, of which there are `nodes` now. */
-function podBounds(
+export function podBounds(
   { runtime: { spec } }: ObservedRuntime,
   nodes: number,
   room: Amounts,
@@ -116,7 +116,8 @@ function podBounds(
   return [limit, { max, why: "constraints.budget allows no more data pods" }];
 }
 
-function nodeBound(readyNodes: number | undefined): Bound {
+/** The bound of data pods that need a node each. */
+export function nodeBound(readyNodes: number | undefined): Bound {
   return readyNodes === undefined
     ? { max: 0, why: "replicas need a node each, and no Environment counts the nodes" }
     : { max: readyNodes, why: `the environment has ${counted(readyNodes, "ready node")}` };

@@ -60,7 +60,7 @@ const SATURATED_MILLICORES = 700;
 /** Below this rate a partition has too few sampled calls to rule out a hot object. */
 const PARTITION_RPS_MIN = 100;
 /** If one object may get this share of a partition's calls, dividing the partition gains little. */
-const HOT_SHARE = 0.5;
+export const HOT_SHARE = 0.5;
 /** A step has helped if the class then answers this many times the calls. */
 const GAIN_MIN = 1.1;
 

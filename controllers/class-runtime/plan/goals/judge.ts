@@ -112,7 +112,7 @@ function judgeThroughput(goalRps: number, seen: CallFigures, pods: number): Verd
   if (served >= goalRps) return { kind: "Met", factor: goalRps / served, summary };
   if (inFlight === undefined) return { kind: "Unknown", factor: 1, summary };
   const isQueueing = inFlight > pods * WAITING_PER_POD;
-  if (!isQueueing) return { kind: "Easy", factor: 0, summary: `${summary}, no more came` };
+  if (!isQueueing) return { kind: "Easy", factor: 0, summary };
   const factor = served === 0 ? 2 : goalRps / served;
   return { kind: "Missed", factor, summary: `${summary}, ${formatFigure(inFlight)} calls wait` };
 }

@@ -111,7 +111,7 @@ export const SETTLE_MS = 90_000;
 /** A scale-up is reverted if it has not helped after its pods were ready for this long. */
 const TRIAL_TIMEOUT_MS = 150_000;
 /** A scale-up is reverted if its pods are not ready after this time, as in a full cluster. */
-const STARTING_MS_MAX = 180_000;
+export const STARTING_MS_MAX = 180_000;
 /** How long a reverted scale-up blocks further scale-ups. */
 const FUTILE_TTL_MS = 60 * 60_000;
 /** How long the capacity estimate in `ReplicaMemory.limit` is used. */

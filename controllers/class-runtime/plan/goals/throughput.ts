@@ -1,0 +1,183 @@
+// Judges the throughput goals of a class. An estimate never meets a goal: it is proven once this
+// version has served it for a minute within the other goals. The class's goal counts all its calls,
+// and a function's own goal only those of the function.
+
+import { utf8Encode } from "#api/base/index.ts";
+import { sha256Hex } from "#api/meta/index.ts";
+import type { ClassRuntimeSpec, NfrCapacity } from "#api/oaas/v1alpha1/index.ts";
+import type { NfrEstimate, NfrProof } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { present } from "#controllers/objects/index.ts";
+
+import type { ObservedRuntime } from "../observed.ts";
+import { dataStage, type Stage } from "./capacity.ts";
+import { sumCalls, type ClassFigures } from "./figures.ts";
+import { formatFigure, judgeGoals } from "./judge.ts";
+import type { Measurement } from "./measurement.ts";
+import { decimal } from "./memory.ts";
+import { DATA_NAME } from "./raised.ts";
+import { servedRpsOf } from "./sample.ts";
+
+/** The state of the throughput goals. Each text is a part of the message of NfrMet. */
+export interface Throughput {
+  readonly capacity: NfrCapacity | undefined;
+  readonly estimates: readonly NfrEstimate[];
+  /** The proof of the class's goal. */
+  readonly served: NfrProof | undefined;
+  readonly proven: readonly string[];
+  readonly unproven: readonly string[];
+  readonly outOfReach: readonly string[];
+}
+
+interface Evaluation {
+  readonly functions: readonly Measurement[];
+  readonly data: Measurement | undefined;
+  readonly figures: ClassFigures | undefined;
+}
+
+/** A stage with its subject, and the calls per second that its goals ask of it. */
+interface Loaded extends Stage {
+  readonly name: string;
+  readonly goalRps: number;
+}
+
+/** True if calls of the class may run code on its objects. */
+export function hasMethods({ resolvedClass, functions = [] }: ClassRuntimeSpec): boolean {
+  if (functions.some(({ provision }) => provision?.code !== undefined)) return true;
+  if (resolvedClass === undefined) return functions.length > 0;
+  return (resolvedClass.functions ?? []).some(({ stateless }) => stateless !== true);
+}
+
+/** Judges the goals of the class and of its functions, and updates their proofs. */
+export function judgeThroughput(observed: ObservedRuntime, evaluation: Evaluation): Throughput {
+  const { spec } = observed.runtime;
+  const classRps =
+    spec.enforcement?.mode === "Disabled" ? 0 : (spec.requirements?.throughputRps ?? 0);
+  const seenRps = servedRpsOf(sumCalls([...(evaluation.figures?.calls.values() ?? [])]));
+  const served = proveClass(observed, evaluation, { goalRps: classRps, seenRps });
+  const functions = evaluation.functions.flatMap((one) => proveFunction(one) ?? []);
+  const stages = [
+    ...functions.flatMap((fn) => fn.stages),
+    ...dataStages(observed, classRps, Number(served?.throughputRps ?? 0)),
+  ];
+  // A function's stage limits the class in proportion to the function's share of the calls.
+  const shares = new Map(functions.map(({ estimate }) => [estimate.name, estimate.share]));
+  const ofClass = stages.map((one) => ({
+    ...one,
+    rps: one.rps / Number(shares.get(one.name) ?? 1),
+    goalRps: classRps,
+  }));
+  const goals = [
+    { prefix: "", goalRps: classRps, seenRps, served, stages: ofClass },
+    ...functions.map((fn) => fn.goal),
+  ].filter(({ goalRps }) => goalRps > 0);
+  const isClassProven = classRps <= 0 || served !== undefined;
+  return {
+    capacity: capacityOf(stages),
+    estimates: functions.map((fn) => fn.estimate).filter((one) => Object.keys(one).length > 1),
+    served,
+    proven: goals.filter((goal) => goal.served !== undefined).map(describe),
+    unproven: goals.filter((goal) => goal.served === undefined).map(describe),
+    outOfReach: functions.flatMap(({ goal, sizing }) => {
+      const isProven = isClassProven && (goal.goalRps <= 0 || goal.served !== undefined);
+      const found = [...(isProven ? [] : sizing.limits), ...sizing.obstacles];
+      return found.map((text) => goal.prefix + text);
+    }),
+  };
+}
+
+interface Rates {
+  readonly goalRps: number;
+  readonly seenRps: number;
+}
+
+interface Goal extends Rates {
+  readonly prefix: string;
+  readonly served: NfrProof | undefined;
+  readonly stages: readonly Loaded[];
+}
+
+function describe({ prefix, goalRps, seenRps, served, stages }: Goal): string {
+  const goal = `goal ${goalRps}`;
+  if (served !== undefined) return `${prefix}served ${served.throughputRps} calls/s, ${goal}`;
+  const seen = `seen ${formatFigure(seenRps)}`;
+  const lowest = lowestOf(stages);
+  if (lowest === undefined) return `${prefix}no estimate yet, ${seen} calls/s, ${goal}`;
+  const figure = `${lowest.basis.toLowerCase()} ${formatFigure(lowest.rps)} calls/s`;
+  const cause = lowest.rps < goalRps ? ` (${lowest.name}: ${lowest.message})` : "";
+  return `${prefix}${figure}, ${seen}, ${goal}${cause}`;
+}
+
+function proveFunction(measured: Measurement) {
+  const { name, sizing, seen } = measured;
+  if (sizing === undefined) return undefined;
+  const rates = { goalRps: sizing.ownRps, seenRps: servedRpsOf(seen) };
+  const now = { pods: sizing.minimum, version: sizing.version };
+  const served = prove(sizing.estimate.served, now, rates, isSound(measured));
+  const stages = sizing.stages.map((stage) => ({ ...stage, name, goalRps: sizing.goalRps }));
+  const goal: Goal = { ...rates, prefix: `${name}: `, served, stages };
+  const estimate: NfrEstimate = present({ ...sizing.estimate, served });
+  return { sizing, stages, goal, estimate };
+}
+
+function proveClass(
+  { runtime }: ObservedRuntime,
+  { functions, data }: Evaluation,
+  rates: Rates,
+): NfrProof | undefined {
+  const versions = functions.map(({ name, sizing }) => `${name} ${sizing?.version}`).join();
+  const now = {
+    pods: functions.reduce((sum, { sizing }) => sum + (sizing?.minimum ?? 0), data?.readyPods ?? 0),
+    version: sha256Hex(utf8Encode(versions)).slice(0, 16),
+  };
+  const called = [...functions, ...(data ? [data] : [])].filter(
+    ({ seen }) => servedRpsOf(seen) + (seen?.failedRps ?? 0) > 0,
+  );
+  return prove(runtime.status?.nfr?.served, now, rates, called.every(isSound));
+}
+
+/** True if the rate of the last minute was served by the present pods, within the other goals. */
+function isSound({ goals, seen = {}, sizing }: Measurement): boolean {
+  const verdicts = judgeGoals({ ...goals, throughputRps: undefined }, seen, 1);
+  return (
+    (sizing?.isSettled ?? true) && verdicts.every(({ kind }) => kind === "Met" || kind === "Easy")
+  );
+}
+
+/** Keeps a proof while it holds, or else makes one of the present rate if that meets the goal. */
+function prove(
+  before: NfrProof | undefined,
+  now: Omit<NfrProof, "throughputRps">,
+  { goalRps, seenRps }: Rates,
+  isTrusted: boolean,
+): NfrProof | undefined {
+  if (goalRps <= 0) return undefined;
+  const holds = before?.version === now.version && before.pods <= now.pods;
+  if (holds && Number(before.throughputRps) >= goalRps) return before;
+  const throughputRps = decimal(seenRps);
+  return isTrusted && Number(throughputRps) >= goalRps ? { throughputRps, ...now } : undefined;
+}
+
+function dataStages(
+  { runtime: { spec }, collection, grid }: ObservedRuntime,
+  goalRps: number,
+  servedRps: number,
+): readonly Loaded[] {
+  if (collection === undefined || goalRps <= 0) return [];
+  const { partitions } = effectiveOdgmCollection(collection.spec);
+  const { nodes } = effectiveOdgmCollection((grid ?? collection).spec);
+  const shape = { partitions, nodes, hasMethods: hasMethods(spec) };
+  return [{ ...dataStage(shape, goalRps, servedRps), name: DATA_NAME, goalRps }];
+}
+
+function lowestOf(stages: readonly Loaded[]): Loaded | undefined {
+  const asked = stages.filter(({ goalRps, rps }) => goalRps > 0 && Number.isFinite(rps));
+  return asked.toSorted((a, b) => a.rps / a.goalRps - b.rps / b.goalRps)[0];
+}
+
+function capacityOf(stages: readonly Loaded[]): NfrCapacity | undefined {
+  const write = ({ name, stage, rps, basis, message }: Loaded) =>
+    ({ name, stage, throughputRps: decimal(rps), basis, message }) as const;
+  const lowest = lowestOf(stages);
+  return lowest && { bottleneck: write(lowest), stages: stages.map(write) };
+}
