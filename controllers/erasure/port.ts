@@ -16,10 +16,18 @@ import { rootLabel, stampsOf } from "#controllers/objects/index.ts";
 import type { Client, Kind, Live, PermissionRule, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, isStatus, KINDS } from "#controllers/runtime/index.ts";
 
+import { observeTraces, type DataTraces } from "./traces.ts";
+
 /** Finds the stamped data of a root, and makes the writes that keep or erase it. */
 export interface ErasurePort {
   /** `reader` must know ClassRuntimes and OdgmCollections. */
   observe(namespace: string, rootUid: string, reader: Reader): Promise<readonly StampedData[]>;
+  /** Finds the data that these ClassRuntimes have or would inherit, under any root's stamp. */
+  traces(
+    namespace: string,
+    runtimes: readonly string[],
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<string, DataTraces>>;
   /** Makes the writes in order. If an object has changed, returns false and skips the rest. */
   write(writes: readonly DataWrite[], signal: AbortSignal): Promise<boolean>;
 }
@@ -27,6 +35,8 @@ export interface ErasurePort {
 /** A port that finds no data and writes nothing, for tools that only plan. */
 export const KEEPS_ALL_DATA: ErasurePort = {
   observe: () => Promise.resolve([]),
+  traces: (_namespace, runtimes) =>
+    Promise.resolve(new Map(runtimes.map((name) => [name, { replicasMax: 0 }]))),
   write: () => Promise.resolve(true),
 };
 
@@ -90,6 +100,14 @@ export class KubeErasurePort implements ErasurePort {
       found.push(await this.#observeData({ namespace, collection, record, volumes: own }, reader));
     }
     return found;
+  }
+
+  traces(
+    namespace: string,
+    runtimes: readonly string[],
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<string, DataTraces>> {
+    return observeTraces(this.#client, namespace, runtimes, signal);
   }
 
   async write(writes: readonly DataWrite[], signal: AbortSignal): Promise<boolean> {

@@ -23,6 +23,7 @@ import {
   RUNTIMES,
 } from "./observe.ts";
 import { GROUPS, SOURCE_WATCHES, withAnchor, withSites } from "./observe-sites.ts";
+import { withTraces } from "./observe-traces.ts";
 import { plan, type PackagePlan } from "./plan.ts";
 import { callsOf, planUpkeep, type PackageCall } from "./plan/calls.ts";
 import { keptMessage, removedRuntimes } from "./plan/erasure.ts";
@@ -95,7 +96,9 @@ export function opackageController(sites: SiteSettings): AnyController {
     async observe(key, reader) {
       const found = observe(key, reader);
       if (found === undefined) return undefined;
-      return withData(await withAnchor(withSites(found, reader, port), reader, port), reader, port);
+      const placed = await withAnchor(withSites(found, reader, port), reader, port);
+      const traced = await withTraces(placed, sites.erasure ?? KEEPS_ALL_DATA, reader.signal);
+      return withData(traced, reader, port);
     },
     plan(observed) {
       const decided = plan(observed);

@@ -90,6 +90,14 @@ export function strongReplicas(replicas: number): number {
   return Math.min(Math.max(odd, STRONG_REPLICAS_MIN), REPLICAS_MAX - 1);
 }
 
+/**
+ * The most replicas that can raise the availability on this many nodes. A second replica on a node
+ * fails with the first, and an even count survives no more failures than the odd one below it.
+ */
+export function usefulReplicas(nodes: number): number {
+  return nodes % 2 === 0 ? nodes - 1 : nodes;
+}
+
 /** `count` rounded up to a power of two, at least one. */
 export function nextPowerOfTwo(count: number): number {
   let power = 1;

@@ -310,3 +310,76 @@ describe("availabilityText", () => {
     expect(availabilityText(given)).toBe(want);
   });
 });
+
+describe("the partitions of a class with methods", () => {
+  const requirements = { throughputRps: 3_000 };
+  const advice = "set partitions to 8 for requirements.throughputRps 3000 at a measured 700";
+  const isNew = { retainedReplicas: 0 };
+  const one = { partitions: 1 };
+
+  it.each<[string, Partial<DataInput>, number, string]>([
+    ["new data", isNew, 8, "3000 at a measured 700 per partition"],
+    ["new data without methods", { ...isNew, hasMethods: false }, 1, "no requirement needs more"],
+    ["new data of an Explicit class", { ...isNew, isExplicit: true }, 1, advice],
+    ["retained data", { retainedReplicas: 1 }, 1, advice],
+    ["data that could not be checked", {}, 1, advice],
+    ["running data", { memory: one, plannedRps: 3_000 }, 1, advice],
+    ["running data whose goal was raised", { memory: one, plannedRps: 100 }, 1, advice],
+    ["data that was new", { memory: { partitions: 8 }, plannedRps: 3_000 }, 8, "8: requirements"],
+  ])("for %s", (_name, more, partitions, why) => {
+    const given = { deployment: { requirements }, more: { hasMethods: true, ...more } };
+    const planned = planData(input(given));
+    expect(planned.partitions).toBe(partitions);
+    expect(planned.why[0]).toContain(why);
+  });
+
+  it("stay within a limit on shards", () => {
+    const deployment = { requirements, members: [{ id: 1, environment: "a", maxShards: 1 }] };
+    const more = { hasMethods: true, ...isNew };
+    expect(planData(input({ deployment, more })).partitions).toBe(1);
+  });
+});
+
+describe("an availability that the nodes cannot give", () => {
+  const deployment = { requirements: { availability: "1" } };
+  const isNew = { nodes: 3, retainedReplicas: 0 };
+
+  it.each<[string, Given, number, string]>([
+    ["new data", { more: isNew }, 3, "Mst"],
+    ["an even number of nodes", { more: { ...isNew, nodes: 4 } }, 3, "Mst"],
+    ["one node", { more: { ...isNew, nodes: 1 } }, 1, "Mst"],
+    ["ReadYourWrites", { consistency: "ReadYourWrites", more: { ...isNew, nodes: 1 } }, 1, "Raft"],
+    ["Strong", { consistency: "Strong", more: { ...isNew, nodes: 1 } }, 3, "Raft"],
+    ["unknown nodes", { more: { retainedReplicas: 0 } }, 9, "Mst"],
+    ["data that could not be checked", { more: { nodes: 3 } }, 9, "Mst"],
+    ["retained data", { more: { nodes: 3, retainedReplicas: 9 } }, 9, "Mst"],
+    ["four retained stores", { more: { nodes: 3, retainedReplicas: 4 } }, 5, "Mst"],
+    ["running data", { memory: { replicas: 9, shardType: "Mst" }, more: { nodes: 3 } }, 9, "Mst"],
+    ["once new data", { memory: { replicas: 3, shardType: "Mst" }, more: { nodes: 3 } }, 3, "Mst"],
+    ["added nodes", { memory: { replicas: 3, shardType: "Mst" }, more: { nodes: 5 } }, 5, "Mst"],
+    ["written replicas", { deployment: { ...deployment, replicas: 7 }, more: isNew }, 7, "Mst"],
+  ])("plans the replicas for %s", (_name, given, replicas, shardType) => {
+    const planned = planData(input({ deployment, ...given }));
+    expect(planned).toMatchObject({ replicas, shardType, problems: [] });
+    expect(planned.outOfReach).toBeDefined();
+  });
+
+  const sites = { availabilities: [0.9, 0.9], complete: 0, planned: 0 };
+
+  it.each<[string, Partial<DataInput>, string | undefined]>([
+    ["0.999", { nodes: 3 }, undefined],
+    ["0.999", {}, undefined],
+    ["0.99", { nodes: 1 }, undefined],
+    ["0.999", { nodes: 2 }, "0.99 of 2 nodes at 0.99 per node"],
+    ["0.9999", { nodes: 3 }, "0.999702 of 3 nodes at 0.99 per node"],
+    ["0.999", { nodes: 3, observedAvailability: 0.9 }, "0.972 of 3 nodes at 0.9 per node"],
+    ["1", { nodes: 20 }, "0.999999987 of 9 replicas, the maximum, at 0.99 per node"],
+    ["0.999", { sites }, "0.99 of its replicas in 2 sites"],
+    ["0.98", { sites, nodes: 1 }, undefined],
+  ])("judges %s with %j", (availability, more, best) => {
+    const planned = planData(input({ deployment: { requirements: { availability } }, more }));
+    expect(planned.outOfReach).toBe(
+      best && `availability ${availability} is more than the ${best}`,
+    );
+  });
+});

@@ -10,7 +10,12 @@ import type {
   OPackageDeployment,
   ShardType,
 } from "#api/oaas/v1alpha1/index.ts";
-import { DATA_REPLICAS_MAX, PARTITION_RPS } from "#api/workload/oaas/programs/odgm-sizing.ts";
+import { effectiveMembers } from "#api/oaas/v1alpha1/index.ts";
+import {
+  DATA_REPLICAS_MAX,
+  PARTITION_METHOD_RPS,
+  PARTITION_RPS,
+} from "#api/workload/oaas/programs/odgm-sizing.ts";
 import { counted, invalid, type Problem } from "#controllers/objects/index.ts";
 
 import {
@@ -18,7 +23,9 @@ import {
   quorumAvailability,
   replicasForTarget,
   siteAvailability,
+  STRONG_REPLICAS_MIN,
   strongReplicas,
+  usefulReplicas,
 } from "./availability.ts";
 
 /**
@@ -54,6 +61,15 @@ export interface DataInput {
    * count.
    */
   readonly observedAvailability?: number | undefined;
+  /** The number of nodes of the environment, if it is known. */
+  readonly nodes?: number | undefined;
+  /**
+   * Without `memory`: the most replicas that retained data can have. It is 0 for data that is known
+   * to be new, and undefined if that could not be checked.
+   */
+  readonly retainedReplicas?: number | undefined;
+  /** True if the class has methods that run on its objects. */
+  readonly hasMethods?: boolean;
   /** True if callers choose the partition of each object. */
   readonly isExplicit?: boolean;
   /** The sites of the data; set if it is or has been spread over several sites. */
@@ -83,6 +99,8 @@ export interface DataPlan {
   readonly running: { readonly partitions: number; readonly replicas: number };
   /** Probability that a majority of the replicas in `running` is up, once they all exist. */
   readonly availability: number;
+  /** Why no number of replicas reaches the availability goal on these nodes or sites, if so. */
+  readonly outOfReach: string | undefined;
   readonly why: readonly string[];
   /** The entry of `why` that explains `shardType`. */
   readonly whyShardType: string;
@@ -100,7 +118,7 @@ interface Decision<T> {
 export function planData(input: DataInput): DataPlan {
   const wanted = wantedReplicas(input);
   const shard = shardTypeOf(input, wanted);
-  const asked = shard.value === "Basic" ? basicReplicas(input, wanted) : wanted;
+  const asked = shard.value === "Basic" ? basicReplicas(input, wanted) : onNodes(input, wanted);
   const replicas = untilSitesJoin(input, asked);
   const partitions = partitionsOf(input);
   const fresh = { ...input, memory: undefined };
@@ -124,10 +142,47 @@ export function planData(input: DataInput): DataPlan {
     freshShardType: shardTypeOf(fresh, wantedReplicas(fresh)).value,
     running: { partitions: running.partitions.value, replicas: running.replicas.value },
     availability,
+    outOfReach: target === undefined ? undefined : outOfReach(input, target, availability),
     why: [running.partitions.why, running.replicas.why, shard.why, ...missed],
     whyShardType: shard.why,
     problems: problemsOf(input, asked.value, shard),
   };
+}
+
+/**
+ * Limits the replicas for an availability goal to those that the nodes can keep apart. It never
+ * goes below the existing or retained data, or below the count that the class has without a goal.
+ */
+function onNodes(input: DataInput, wanted: Decision<number>): Decision<number> {
+  const { deployment, consistency, memory, nodes, retainedReplicas } = input;
+  const there = memory === undefined ? retainedReplicas : memory.replicas;
+  const isForGoal = deployment.replicas === undefined && targetOf(deployment) !== undefined;
+  if (!isForGoal || input.sites !== undefined) return wanted;
+  if (nodes === undefined || there === undefined) return wanted;
+  const isRaft = consistency === "Strong" || deployment.shardType === "Raft";
+  const least = Math.max(usefulReplicas(nodes), there, isRaft ? STRONG_REPLICAS_MIN : 1);
+  // Retained stores may outnumber the replicas, and Raft needs an odd count.
+  const value = memory === undefined && least % 2 === 0 ? least + 1 : least;
+  if (value >= wanted.value) return wanted;
+  const cause = `more do not help on ${counted(nodes, "node")}`;
+  return { ...wanted, value, why: `replicas ${value}: ${cause}, although ${wanted.why}` };
+}
+
+function outOfReach(input: DataInput, target: number, planned: number): string | undefined {
+  const { nodes, sites, observedAvailability, deployment } = input;
+  const siteCount = sites?.availabilities.length ?? 0;
+  const miss = (places: string, best: number): string | undefined =>
+    best >= target
+      ? undefined
+      : `availability ${deployment.requirements?.availability ?? ""} is more than the ` +
+        `${availabilityText(best)} of ${places}`;
+  if (siteCount > 1) return miss(`its replicas in ${siteCount} sites`, planned);
+  const one = observedAvailability ?? input.availability;
+  const length = usefulReplicas(Math.min(nodes ?? Infinity, DATA_REPLICAS_MAX));
+  const best = Math.max(one, quorumAvailability(Array.from({ length }, () => one)));
+  const isNodes = nodes !== undefined && nodes < DATA_REPLICAS_MAX;
+  const places = isNodes ? counted(nodes, "node") : `${DATA_REPLICAS_MAX} replicas, the maximum,`;
+  return miss(`${places} at ${availabilityText(one)} per node`, best);
 }
 
 /** Keeps the replica count until new sites join, or the existing sites would start the new pods. */
@@ -310,25 +365,35 @@ function partitionsOf(input: DataInput): Decision<number> {
     why: `partitions ${value}: ${why}`,
     path: `${path}.requirements.throughputRps`,
   });
-  const needed = nextPowerOfTwo((asked ?? 0) / PARTITION_RPS);
+  const partitionRps = input.hasMethods === true ? PARTITION_METHOD_RPS : PARTITION_RPS;
+  const needed = nextPowerOfTwo((asked ?? 0) / partitionRps);
   if (asked === undefined || needed < there || needed === 1) {
     return decide(
       there,
       there > 1 ? "the current count, which cannot be lowered" : "no requirement needs more",
     );
   }
-  const rate = `requirements.throughputRps ${asked} at a measured ${PARTITION_RPS} per partition`;
+  const rate = `requirements.throughputRps ${asked} at a measured ${partitionRps} per partition`;
   if (needed === there) return decide(there, rate);
   if (input.isExplicit === true) {
     return decide(there, `callers choose them; set partitions to ${needed} for ${rate}`);
   }
+  const advice = `set partitions to ${needed} for ${rate}`;
   // Existing objects are moved only after an edit, not because a new operator assumes another rate.
   if (memory !== undefined && asked <= (input.plannedRps ?? 0)) {
-    return decide(there, `the current count; set partitions to ${needed} for ${rate}`);
+    return decide(there, `the current count; ${advice}`);
   }
-  if (needed <= PLANNED_PARTITIONS_MAX) return decide(needed, rate);
-  const most = Math.max(there, PLANNED_PARTITIONS_MAX);
-  return decide(most, `the most that is planned; set partitions to ${needed} for ${rate}`);
+  const planned = isFreeToSplit(input) ? needed : nextPowerOfTwo(asked / PARTITION_RPS);
+  const value = Math.max(there, Math.min(planned, PLANNED_PARTITIONS_MAX));
+  if (value === needed) return decide(value, rate);
+  if (value < planned) return decide(value, `the most that is planned; ${advice}`);
+  return decide(value, `enough for plain reads and writes; ${advice}`);
+}
+
+/** True for new data, unless a limit on its shards could make the package invalid. */
+function isFreeToSplit({ deployment, memory, retainedReplicas }: DataInput): boolean {
+  const isLimited = effectiveMembers(deployment).some(({ maxShards }) => maxShards !== undefined);
+  return memory === undefined && retainedReplicas === 0 && !isLimited;
 }
 
 /** Names the user's field, or the existing data, that made the shard type Raft. */

@@ -120,7 +120,8 @@ function planDeployment(
   const functions = code === undefined || isBound ? bound : [...bound, code];
   const specs = functions.map(({ spec }) => spec);
   const related = relatedClassesOf(packages, member.package, resolution?.resolved ?? {}, specs);
-  const planned = resolution && dataOf(deployment, path, resolution, placed, existing);
+  const subject = { deployment, path, hasCode: code !== undefined };
+  const planned = resolution && dataOf(observed, subject, resolution, placed);
   const data = planned && withShardLimit(planned, deployment, path);
   const content = { class: wireClassId(member), resolution, functions: specs, related, data };
   const group = planGroup(observed, deployment, placed, content);
@@ -326,16 +327,17 @@ function functionProblems(
 }
 
 function dataOf(
-  deployment: OPackageDeployment,
-  path: string,
+  observed: ObservedPackage,
+  subject: Pick<DeploymentPlan, "deployment" | "path"> & { readonly hasCode: boolean },
   resolution: Resolution,
   sites: SitesPlan,
-  existing: readonly ClassRuntime[],
 ): DataPlan {
+  const { deployment, path, hasCode } = subject;
+  const { functions = [] } = resolution.resolved;
   const { consistency, partitioning } = effectiveClass(resolution.resolved);
   const active = sites.sites.filter(({ state }) => state === "Active");
   const home = active[0];
-  const runtime = home?.existing ?? existing[0];
+  const runtime = home?.existing ?? runtimesOf(observed, deployment.name)[0];
   const group = sites.group?.spec;
   return planData({
     deployment,
@@ -344,6 +346,9 @@ function dataOf(
     consistencyPath: new Map(resolution.paths).get("consistency") ?? `${path}.class`,
     availability: Math.min(1, ...active.map(({ place }) => place.availability)),
     observedAvailability: home?.place.observedAvailability,
+    nodes: home?.place.nodes,
+    retainedReplicas: home && observed.retainedReplicas?.get(home.name),
+    hasMethods: hasCode || functions.some(({ stateless }) => stateless !== true),
     isExplicit: partitioning === "Explicit",
     memory: group === undefined ? runtime?.spec.collection : effectiveOdgmGroup(group),
     plannedRps: runtime?.spec.requirements?.throughputRps,

@@ -42,6 +42,11 @@ export interface ObservedPackage {
   readonly anchor?: "Owned" | "Released" | "Missing";
   /** Its data in this cluster. Read only on deletion, or if a deployment under Delete has left. */
   readonly stamped?: readonly StampedData[];
+  /**
+   * By name of a runtime that is about to be created: the most replicas that its retained data can
+   * have, and 0 if there is none. Read only for a single site in this cluster, outside of a grid.
+   */
+  readonly retainedReplicas?: ReadonlyMap<string, number>;
 }
 
 /** The package's namespace in another cluster. With a problem, the lists are empty. */
@@ -115,6 +120,8 @@ export interface Place {
   readonly availability: number;
   /** The observed availability, if none is declared. */
   readonly observedAvailability?: number | undefined;
+  /** The number of its nodes, ready or not; undefined until it has reported one. */
+  readonly nodes?: number | undefined;
   /** True if the environment is another cluster. */
   readonly remote: boolean;
   /** True for the default environment when no Environment object declares it. */
@@ -175,6 +182,7 @@ function placeOf(environment: Environment, { clusterUid, remotes }: ObservedPack
     availability: Number(declared ?? ASSUMED_AVAILABILITY),
     observedAvailability:
       declared === undefined && observed !== undefined ? Number(observed) : undefined,
+    nodes: status?.nodes === 0 ? undefined : status?.nodes,
     remote,
     implied: false,
     cluster: remote ? status?.site?.uid : clusterUid,

@@ -154,6 +154,7 @@ spec:
     mode: Enforce
     dimensions:
       - FunctionReplicas
+    reserve: true
     stabilitySeconds: 60
     cooldownSeconds: 30
     maxDeltaPercent: 50

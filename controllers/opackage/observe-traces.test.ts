@@ -1,0 +1,114 @@
+import { describe, expect, it } from "@jest/globals";
+
+import type { KindId } from "#api/meta/index.ts";
+import { CLASS_RUNTIME, collectionNameOf, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
+import type { Environment, OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
+import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
+import { KubeErasurePort } from "#controllers/erasure/port.ts";
+import { KINDS, Manager, type KubeObject } from "#controllers/runtime/index.ts";
+import { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
+import { fakeWorld } from "#controllers/runtime/testing/fake-clock.ts";
+import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
+
+import { withTraces } from "./observe-traces.ts";
+import { plan } from "./plan.ts";
+import { runtimeName } from "./plan/names.ts";
+import type { ObservedPackage } from "./plan/observed.ts";
+
+const namespace = "default";
+const RUNTIME = runtimeName({ namespace, package: "shop" }, "cart", "default");
+const COLLECTION = collectionNameOf(namespace, RUNTIME);
+const { identity, statefulSet } = collectionNames(namespace, COLLECTION);
+const ORDINALS = [0, 1, 2, 3, 4];
+
+/** An object of a kind. */
+type Stored = readonly [KindId, object];
+
+const claims = ORDINALS.map((i): Stored => [
+  KINDS.PersistentVolumeClaim,
+  { metadata: { namespace, name: `data-${statefulSet}-${i}` } },
+]);
+
+const volumesOf = (owner: string): readonly Stored[] =>
+  ORDINALS.map((i) => {
+    const claimRef = { namespace: owner, name: `data-${statefulSet}-${i}` };
+    return [KINDS.PersistentVolume, { metadata: { name: `pv-${i}` }, spec: { claimRef } }];
+  });
+
+const record: Stored = [
+  KINDS.ConfigMap,
+  {
+    metadata: { namespace, name: identity },
+    data: Object.fromEntries(ORDINALS.map((i) => [`member-${i}`, "a"])),
+  },
+];
+
+const collection: Stored = [
+  ODGM_COLLECTION,
+  { metadata: { namespace, name: COLLECTION }, spec: { collection: "shop.Cart", replicas: 5 } },
+];
+
+function runtimeOf(uid: string, partitions: number, replicas: number): Stored {
+  const labels = { "app.kubernetes.io/instance": "cart", "oaas.io/owner-uid": uid };
+  const metadata = { namespace, name: RUNTIME, labels };
+  const shape = { partitions, replicas, shardType: "Raft" };
+  return [CLASS_RUNTIME, { metadata, spec: { class: "shop.Cart", collection: shape } }];
+}
+
+/** The partitions and replicas that are planned on three nodes while the caches are empty. */
+async function shapeOver(stored: readonly Stored[], more: Partial<OPackageDeployment> = {}) {
+  const { clock } = fakeWorld();
+  const cluster = new FakeApiServer({ clock, kinds: [CLASS_RUNTIME, ODGM_COLLECTION] });
+  for (const [kind, body] of stored) {
+    const apiVersion = kind.group === "" ? kind.version : `${kind.group}/${kind.version}`;
+    cluster.userApply(kind, { apiVersion, kind: kind.kind, ...body } as KubeObject);
+  }
+  const { client } = new Manager({ name: "a", identity: "a", cluster, logger: memoryLogger() });
+  const requirements = { throughputRps: 3_000, availability: "1" };
+  const environment: Environment = {
+    apiVersion: "oaas.io/v1alpha1",
+    kind: "Environment",
+    metadata: { name: "default" },
+    spec: {},
+    status: { nodes: 3 },
+  };
+  const observed: ObservedPackage = {
+    package: {
+      apiVersion: "oaas.io/v1alpha1",
+      kind: "OPackage",
+      metadata: { namespace, name: "shop", uid: "ours" },
+      spec: {
+        classes: [{ name: "Cart", code: { source: "export default class {}" } }],
+        deployments: [{ name: "cart", class: "Cart", requirements, ...more }],
+      },
+    },
+    packages: new Map(),
+    environments: new Map([["default", environment]]),
+    runtimes: [],
+  };
+  const { signal } = new AbortController();
+  const traced = await withTraces(observed, new KubeErasurePort(client), signal);
+  const data = plan(traced).deployments[0]?.data;
+  return [data?.partitions, data?.replicas];
+}
+
+describe("a deployment without a runtime in the cache", () => {
+  it.each<[string, readonly Stored[], readonly number[]]>([
+    ["nothing", [], [8, 3]],
+    ["the volumes of another namespace", volumesOf("other"), [8, 3]],
+    ["only an identity record", [record], [1, 5]],
+    ["only claims", claims, [1, 5]],
+    ["only volumes", volumesOf(namespace), [1, 5]],
+    ["claims and their volumes", [...claims, ...volumesOf(namespace)], [1, 5]],
+    ["only a collection", [collection], [1, 5]],
+    ["the runtime of a deleted package", [runtimeOf("former", 1, 5)], [1, 5]],
+    ["its own runtime of an older release", [runtimeOf("ours", 1, 9)], [1, 9]],
+    ["the runtime that it has just created", [runtimeOf("ours", 8, 3)], [8, 3]],
+  ])("is planned over %s", async (_name, stored, want) => {
+    expect(await shapeOver(stored)).toEqual(want);
+  });
+
+  it("does not count as new in a grid, whose pods may hold its data", async () => {
+    expect(await shapeOver([], { grid: "shared" })).toEqual([1, 9]);
+  });
+});
