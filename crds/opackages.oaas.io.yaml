@@ -1127,7 +1127,8 @@ spec:
                         fieldPath: .persistent
                       - rule: "!has(self.storage) || !has(self.storage.provider) || self.storage.provider != 'Memory' ||
                           (has(self.persistent) && !self.persistent)"
-                        message: storage.provider Memory needs persistent false
+                        message: storage.provider Memory needs persistent false, which is a field of the class, not of
+                          storage
                         fieldPath: .storage.provider
                   maxItems: 64
                   x-kubernetes-list-type: map
@@ -4367,8 +4368,8 @@ spec:
                   optionalOldSelf: true
             status:
               description: "Observed state of a package. Conditions: Ready, Valid, Planned, Deployed, Protected
-                and FullyReplicated; ReplicasApart with several replicas; Converting and
-                RetainedData while true."
+                and FullyReplicated; ReplicasApart with several replicas; NfrMet with goals;
+                Converting and RetainedData while true."
               type: object
               properties:
                 acceptedGeneration:
@@ -4503,8 +4504,10 @@ spec:
                     type: object
                     properties:
                       achievedAvailability:
-                        description: "The same as plannedAvailability, but set only while all planned copies exist and are
-                          as far apart as it assumes: each on its own node, or in its planned site."
+                        description: "The lower of plannedAvailability and the share of calls that were answered in the last
+                          five minutes, if at least 20 were measured. Set only while all planned
+                          copies exist and are as far apart as the plan assumes: each on its own
+                          node, or in its planned site."
                         type: string
                         pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
                         minLength: 1
@@ -4840,6 +4843,9 @@ spec:
         - name: Calls
           type: string
           jsonPath: .status.conditions[?(@.type=="CallsFailing")].reason
+        - name: Goals
+          type: string
+          jsonPath: .status.conditions[?(@.type=="NfrMet")].reason
         - name: Valid
           type: string
           priority: 1

@@ -13,7 +13,6 @@ import type {
   ResourceRef,
 } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME, DEFAULT_ENVIRONMENT } from "#api/oaas/v1alpha1/index.ts";
-import type { Warning } from "#controllers/objects/index.ts";
 import {
   counted,
   mirrorFailingCalls,
@@ -30,6 +29,7 @@ import type { ObservedPackage } from "./plan/observed.ts";
 import { planEnding } from "./plan/ending.ts";
 import type { RemoteCall } from "./plan/remote.ts";
 import { remoteRuntimesOf } from "./plan/remote-record.ts";
+import { mirrorGoals, type PackageEvent } from "./status/goals.ts";
 import { implicitEvents, implicitOf } from "./status/implicit.ts";
 import { servedMigrationsOf } from "./status/migrations.ts";
 import { telemetryConditions } from "./status/telemetry.ts";
@@ -48,7 +48,7 @@ export type OPackageFields = Omit<OPackageStatus, "observedGeneration" | "condit
 export interface OPackageStatusDraft {
   readonly fields: OPackageFields;
   readonly conditions: readonly ConditionDraft[];
-  readonly events: readonly Warning[];
+  readonly events: readonly PackageEvent[];
 }
 
 /** The part of a pass's outcome that the status depends on. */
@@ -95,6 +95,7 @@ export function computeStatus(
   const { conditions: protection, awaited: rules } = protectionOf(observed, plan, isHalted);
   const calls = mirrorFailingCalls(observed.package, observed.runtimes);
   const retained = mirrorRetainedData(observed.package, observed.runtimes);
+  const goals = mirrorGoals(observed, plan.deployments);
   return {
     fields: present({
       acceptedGeneration: isApplied
@@ -123,10 +124,12 @@ export function computeStatus(
       ...packageWarning(plan, observed.package.spec.durableCalls),
       ...pendingUpgrade(plan),
       ...calls.conditions,
+      ...goals.conditions,
       ...mirrorPodFaults(observed.runtimes),
     ],
     events: [
       ...calls.events,
+      ...goals.events,
       ...retained.events,
       ...implicitEvents(observed, isApplied ? plan.deployments : []),
     ],

@@ -51,6 +51,7 @@ import type {
  *   {name: "Deployments", type: "string", jsonPath: ".status.deploymentConditions"},
  *   {name: "Access", condition: "Protected", field: "reason"},
  *   {name: "Calls", condition: "CallsFailing", field: "reason"},
+ *   {name: "Goals", condition: "NfrMet", field: "reason"},
  *   {name: "Valid", condition: "Valid", priority: 1},
  *   {name: "Planned", condition: "Planned", priority: 1},
  *   {name: "Survives", type: "string", jsonPath: ".status.survives"},
@@ -226,7 +227,8 @@ export interface PackageDependency {
  *   {
  *     rule: "!has(self.storage) || !has(self.storage.provider) || self.storage.provider != \
  *       'Memory' || (has(self.persistent) && !self.persistent)",
- *     message: "storage.provider Memory needs persistent false",
+ *     message: "storage.provider Memory needs persistent false, which is a field of the class, \
+ *       not of storage",
  *     fieldPath: ".storage.provider",
  *   },
  * ]
@@ -439,7 +441,8 @@ export interface DeploymentMember {
 
 /**
  * Observed state of a package. Conditions: Ready, Valid, Planned, Deployed, Protected and
- * FullyReplicated; ReplicasApart with several replicas; Converting and RetainedData while true.
+ * FullyReplicated; ReplicasApart with several replicas; NfrMet with goals; Converting and
+ * RetainedData while true.
  */
 export interface OPackageStatus extends StatusBase {
   /**
@@ -614,8 +617,9 @@ export interface DeploymentStatus {
   /** Planned availability, calculated from `replicas` and the availability of the nodes. */
   readonly plannedAvailability?: DecimalString;
   /**
-   * The same as plannedAvailability, but set only while all planned copies exist and are as far
-   * apart as it assumes: each on its own node, or in its planned site.
+   * The lower of plannedAvailability and the share of calls that were answered in the last five
+   * minutes, if at least 20 were measured. Set only while all planned copies exist and are as far
+   * apart as the plan assumes: each on its own node, or in its planned site.
    */
   readonly achievedAvailability?: DecimalString;
   /**

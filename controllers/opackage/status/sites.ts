@@ -143,7 +143,10 @@ function judgeSite(
  * Reports that the operator of another cluster is dead, in which case its runtimes keep their last
  * status.
  */
-function operatorSilenceOf({ environments }: ObservedPackage, { place }: Site): Told | undefined {
+export function operatorSilenceOf(
+  { environments }: ObservedPackage,
+  { place }: Pick<Site, "place">,
+): Told | undefined {
   const conditions = place.remote ? environments.get(place.name)?.status?.conditions : undefined;
   return conditions?.find(
     ({ type, status }) => type === types.OPERATOR_READY && status === "False",
