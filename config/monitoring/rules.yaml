@@ -54,6 +54,18 @@ spec:
 
     - name: oaas-goals
       rules:
+        # A package repeats the condition of its runtimes, so only it alerts. The reason is no label
+        # of the alert, because a change between the two must not restart the 15 minutes.
+        - alert: OaasGoalNotMet
+          expr: |
+            max by (namespace, name) (oaas_condition{kind="OPackage",type="NfrMet",reason=~"NotMet|OutOfReach"}) == 0
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "OPackage {{ $labels.namespace }}/{{ $labels.name }} misses a goal, or cannot reach it"
+            description: "Its condition NfrMet names the deployment, the goal and the limit."
+            runbook_url: docs/runbooks/goal-not-met.md
         - alert: OaasLatencyGoalMissedBadly
           expr: |
             oaas:function_slow:ratio_rate1h > 0.3

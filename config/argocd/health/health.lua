@@ -21,6 +21,11 @@ health.message = ready.reason .. ": " .. (ready.message or "")
 if is("CallsFailing") then
   health.message = health.message .. "; CallsFailing: " .. (conditions.CallsFailing.message or "")
 end
+-- Goals never change the health: traffic must not hold up a later sync wave, which may be the remedy.
+local goals = conditions.NfrMet
+if goals ~= nil and (goals.status == "False" or goals.reason == "Unproven") then
+  health.message = health.message .. "; goals " .. goals.reason .. ": " .. (goals.message or "")
+end
 -- Only these reasons condemn the current version. The others can come from one old or bad call.
 local condemns = { CodeChanged = true, FailureRate = true }
 -- A suspended object that still serves is Ready, so this test comes first.

@@ -5,6 +5,7 @@ const OF_CLASS = 'namespace="$namespace",class="$class"';
 const OF_DATA = 'namespace="$namespace",collection="$class"';
 const OF_TARGET = 'pod=~"$pod"';
 const OF_STORE = 'store="$store"';
+const OF_GOALS = 'kind="OPackage",type="NfrMet"';
 const RATE = "[$__rate_interval]";
 
 const classPage: Dashboard = {
@@ -254,6 +255,22 @@ const operatorsPage: Dashboard = {
           "count by (kind) (max by (kind, namespace, name) " +
             '(oaas_condition{type="Ready"} or rawstor_condition{type="Ready"}) == 0)',
           "{{kind}}",
+        ],
+      ],
+    },
+    {
+      title: "Goals of packages",
+      about: "Packages with goals, by the reason of NfrMet. Those that miss one are also named.",
+      unit: "short",
+      queries: [
+        [
+          `count by (reason) (group by (namespace, name, reason) (oaas_condition{${OF_GOALS}}))`,
+          "{{reason}}",
+        ],
+        [
+          "group by (namespace, name, reason) " +
+            `(oaas_condition{${OF_GOALS},reason=~"NotMet|OutOfReach"})`,
+          "{{namespace}}/{{name}}: {{reason}}",
         ],
       ],
     },

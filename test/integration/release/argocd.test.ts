@@ -79,6 +79,26 @@ describe("health", () => {
     expect(await healthOf(object)).toBe(want);
   });
 
+  it.each([
+    ["False", "NotMet", "Healthy Available: runs; goals NotMet: cart"],
+    ["False", "OutOfReach", "Healthy Available: runs; goals OutOfReach: cart"],
+    ["Unknown", "Unproven", "Healthy Available: runs; goals Unproven: cart"],
+    ["Unknown", "NoData", "Healthy Available: runs"],
+    ["True", "Met", "Healthy Available: runs"],
+  ])("with NfrMet=%s for %s", async (status, reason, want) => {
+    const conditions = [
+      { type: "Ready", status: "True", reason: "Available", message: "runs" },
+      { type: "NfrMet", status, reason, message: "cart" },
+    ];
+    const object = {
+      apiVersion: "oaas.io/v1alpha1",
+      kind: "OPackage",
+      metadata: { generation: 1 },
+      status: { observedGeneration: 1, conditions },
+    };
+    expect(await healthOf(object)).toBe(want);
+  });
+
   describe.each(["OPackage", "ClassRuntime", "OdgmCollection", "OdgmBackup"])("of %s", (kind) => {
     it.each([
       ["True", [], "Suspended"],

@@ -134,6 +134,26 @@ tests:
           - labels: '{alertname="OaasRedundancyDegraded",kind="RawstorVolume",name="v"}'
             value: 1
 
+  - name: a goal that is missed and then out of reach raises one alert, and an unproven one none
+    interval: 1m
+    input_series:
+      - series: oaas_condition{kind="OPackage",namespace="shop",name="shop",type="NfrMet",reason="NotMet"}
+        values: 0x8 stale
+      - series: oaas_condition{kind="OPackage",namespace="shop",name="shop",type="NfrMet",reason="OutOfReach"}
+        values: _x9 0x20
+      - series: oaas_condition{kind="ClassRuntime",namespace="shop",name="shop-cart",type="NfrMet",reason="NotMet"}
+        values: 0x30
+      - series: oaas_condition{kind="OPackage",namespace="shop",name="idle",type="NfrMet",reason="Unproven"}
+        values: 0x30
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 14m
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - labels: '{alertname="OaasGoalNotMet",name="shop"}'
+            value: 1
+
   - name: a full disk and a failed mount
     interval: 1m
     input_series:
