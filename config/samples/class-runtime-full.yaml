@@ -110,6 +110,7 @@ spec:
     jurisdiction: [eu-north]
   enforcement:
     mode: Enforce
+    reserve: true
     dimensions: [FunctionReplicas, DataReplicas]
   telemetry:
     enabled: false

@@ -414,7 +414,8 @@ spec:
           storage: 100Gi
         jurisdiction: [eu-north, eu-west]
       enforcement:
-        mode: Observe
+        mode: Enforce
+        reserve: true
         dimensions: [FunctionReplicas, FunctionCpu]
         stabilitySeconds: 180
         cooldownSeconds: 120
