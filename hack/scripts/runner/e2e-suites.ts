@@ -345,9 +345,15 @@ const OTHERS: readonly E2eSuite[] = [
   },
   {
     name: "goals",
-    minutes: 5,
+    minutes: 8,
     images: [...DATA, "fn-echo"],
-    about: ["operators/oaas/goals", "controllers/class-runtime"],
+    about: [
+      "operators/oaas/goals",
+      "operators/oaas/zero",
+      "controllers/class-runtime",
+      "controllers/opackage/status/goals.ts",
+      "config/argocd/health",
+    ],
   },
   {
     name: "release",

@@ -1,71 +1,86 @@
-// `npm run bench -- goals`: all scenarios of goals at full length, side by side on the cluster of
-// the end-to-end tests. A JSON line for each on stdout; exit code 1 if one fails.
+// `npm run bench -- goals`: compares enforcement with a HorizontalPodAutoscaler and with Knative,
+// or with `--estimates` checks the capacity in status. JSON lines on stdout; exit code 1 if a call
+// up to the goal fails with `reserve`, or if an estimate is refuted.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { Argument, Command } from "commander";
+import { Command, Option } from "commander";
 
-import { errorMessage } from "#api/base/index.ts";
-import { startMetricsServer } from "#hack/cluster/index.ts";
-import { hostRunner } from "#hack/cluster/run-host.ts";
-import {
-  bringUpE2eCluster,
-  E2E_CLUSTER,
-  prepareClusterPrograms,
-} from "#hack/scripts/deploy/e2e-cluster.ts";
-import {
-  autoscaler,
-  hotObject,
-  noise,
-  outage,
-  steps,
-  versions,
-} from "#test/e2e/support/goals/scenarios.ts";
-import { Subject } from "#test/e2e/support/goals/subject.ts";
-import { openWorld } from "#test/e2e/support/world.ts";
+import type { World } from "#test/e2e/support/world.ts";
 
+import { onCluster, say } from "./bed.ts";
+import { ARMS, clear, compare, sum, type Run } from "./comparison.ts";
+import { CANDIDATES, checkEstimates } from "./estimates.ts";
+import { WORKLOADS } from "./functions.ts";
 import { plot } from "./plot.ts";
 
-const SCENARIOS: Readonly<Record<string, (subject: Subject) => Promise<object>>> = {
-  steps,
-  autoscaler,
-  noise,
-  outage: (subject) => outage(subject, 600),
-  hot: hotObject,
-  versions,
-};
+interface Options {
+  readonly estimates?: true;
+  readonly functions: readonly string[];
+  readonly arms: readonly string[];
+  readonly together?: string;
+  readonly out: string;
+}
+
+function someOf(flags: string, text: string, all: object): Option {
+  return new Option(flags, text).choices(Object.keys(all)).default(Object.keys(all), "all");
+}
 
 const command = new Command("npm run bench -- goals")
-  .description("Goals under load on a real cluster; about 27 minutes.")
-  .addArgument(new Argument("[scenario...]", "default: all").choices(Object.keys(SCENARIOS)))
+  .description("Steps of load under four ways to scale, on a real cluster; about 25 minutes.")
+  .option("--estimates", "compare predicted and measured capacity instead; about 8 minutes")
+  .addOption(someOf("--functions <name...>", "class is only for --estimates", CANDIDATES))
+  .addOption(someOf("--arms <name...>", "the ways to scale", ARMS))
+  .addOption(
+    new Option("--together <arms>", "arms at a time; default: 4 waiting, 2 computing").choices([
+      "1",
+      "2",
+      "4",
+    ]),
+  )
   .option("--out <folder>", "for goals.svg and samples.json", join(".build", "bench", "goals"))
   .parse();
-const { out } = command.opts<{ readonly out: string }>();
-const chosen = Object.entries(SCENARIOS).filter(
-  ([name]) => command.args.length === 0 || command.args.includes(name),
-);
+const { estimates, functions, arms, together, out } = command.opts<Options>();
+const workloads = Object.entries(WORKLOADS).filter(([name]) => functions.includes(name));
+if (!estimates && workloads.length === 0) command.error("class is only for --estimates");
 
-mkdirSync(out, { recursive: true });
-await prepareClusterPrograms();
-await bringUpE2eCluster();
-const world = await openWorld("bench-goals");
-if (chosen.some(([name]) => name === "autoscaler")) {
-  await startMetricsServer(world.cluster, { runner: hostRunner, say: console.error });
+/** Prints a line for each step, and one with their sums. */
+function print({ fn, arm, steps }: Run): void {
+  const bench = `goals.${fn}.${arm}`;
+  for (const [index, figures] of steps.entries()) {
+    console.log(JSON.stringify({ bench, step: index + 1, ...figures }));
+  }
+  const totals = (["calls", "failed", "late", "podSeconds"] as const).map(
+    (figure) => [figure, sum(steps.map((step) => step[figure]))] as const,
+  );
+  console.log(JSON.stringify({ bench, step: "all", ...Object.fromEntries(totals) }));
 }
-const rows = await Promise.all(
-  chosen.map(([name, scenario]) =>
-    Subject.run(world, `bench-${name}`, async (subject) => {
-      const figures = await scenario(subject).catch((cause: unknown) => {
-        process.exitCode = 1;
-        return { error: errorMessage(cause) };
-      });
-      console.log(JSON.stringify({ bench: `goals.${name}`, ...figures }));
-      return { name, goalMs: subject.load.goalMs, samples: subject.samples };
-    }),
-  ),
-);
-writeFileSync(join(out, "samples.json"), JSON.stringify(rows));
-writeFileSync(join(out, "goals.svg"), plot(rows));
-await world.dispose();
-console.error(`plot and samples: ${out}`);
-console.error(`remove the cluster with: npm run down -- --name ${E2E_CLUSTER}`);
+
+/** Returns whether `reserve` has answered every call of the steps up to the goal. */
+async function compareAll(world: World): Promise<boolean> {
+  mkdirSync(out, { recursive: true });
+  const runs: Run[] = [];
+  for (const [fn, workload] of workloads) {
+    const size = Number(together ?? workload.together);
+    for (let first = 0; first < arms.length; first += size) {
+      await clear(world);
+      const round = await compare(world, fn, workload, arms.slice(first, first + size));
+      for (const run of round) print(run);
+      runs.push(...round);
+      writeFileSync(join(out, "samples.json"), JSON.stringify(runs));
+      writeFileSync(join(out, "goals.svg"), plot(runs));
+    }
+  }
+  say(`plot and samples: ${out}`);
+  return runs
+    .filter(({ arm }) => arm === "reserve")
+    .every(({ steps, goalRps }) => steps.every((one) => one.perSecond > goalRps || one.failed === 0));
+}
+
+const hasHeld = estimates
+  ? await onCluster(false, (world) => checkEstimates(world, functions))
+  : await onCluster(arms.includes("knative"), compareAll);
+if (!hasHeld) {
+  say(estimates ? "an estimate is refuted" : "with reserve, calls failed up to the goal");
+  process.exitCode = 1;
+}

@@ -6,11 +6,8 @@ import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "@jest/globals";
 import { parse } from "yaml";
 
-import { check } from "#hack/cluster/run.ts";
-import { hostRunner } from "#hack/cluster/run-host.ts";
 import { kustomize, objectsOf } from "#hack/release/config.ts";
-
-import { ensureLua } from "./programs.ts";
+import { ensureLua, runHealthScript } from "#test/support/health-script.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 const PREFIX = "resource.customizations.health.";
@@ -33,25 +30,10 @@ beforeAll(async () => {
   scripts = (config as unknown as { readonly data: typeof scripts }).data;
 }, 300_000);
 
-/** A value as Lua writes it. */
-function luaText(value: unknown): string {
-  if (Array.isArray(value)) return `{${value.map(luaText).join(", ")}}`;
-  if (typeof value !== "object" || value === null) return JSON.stringify(value);
-  const entries = Object.entries(value).map(([key, one]) => `["${key}"] = ${luaText(one)}`);
-  return `{${entries.join(", ")}}`;
-}
-
 /** Returns the result of the health script for the object's kind, as `STATUS MESSAGE`. */
 async function healthOf(object: Recorded["object"]): Promise<string> {
   const [group = ""] = object.apiVersion.split("/");
-  const script = scripts[`${PREFIX}${group}_${object.kind}`];
-  const program = [
-    `obj = ${luaText(object)}`,
-    `local health = (function() ${script} end)()`,
-    'print(health.status .. " " .. health.message)',
-  ].join("\n");
-  const { stdout } = await check(hostRunner, [lua, "-"], { input: program });
-  return stdout.trim();
+  return await runHealthScript(lua, scripts[`${PREFIX}${group}_${object.kind}`] ?? "", object);
 }
 
 describe("health", () => {

@@ -1,4 +1,4 @@
-// Helm and Lua for tests: from PATH, or from conda-forge into the caches folder.
+// Helm for tests: from PATH, or from conda-forge into the caches folder.
 import { join } from "node:path";
 
 import { fetchReadyBuilt, readyBuiltPorts } from "#hack/cluster/build/ready-built.ts";
@@ -6,7 +6,6 @@ import { findInPath } from "#hack/cluster/in-path.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { HELM_VERSION } from "#hack/cluster/versions.ts";
 import { ensureCachedFolder } from "#test/support/cached-folder.ts";
-import { ensureCondaProgram } from "#test/support/conda.ts";
 
 /**
  * Returns the absolute path of Helm. If none is found, the error lists the sources that were tried.
@@ -20,9 +19,4 @@ export async function ensureHelm(): Promise<string> {
     if (found === undefined) throw new Error(`no Helm:\n${said.join("\n")}`);
   });
   return join(folder, "helm");
-}
-
-/** Path of Lua 5.1, the language of Argo CD's health scripts. */
-export async function ensureLua(): Promise<string> {
-  return findInPath("lua5.1") ?? (await ensureCondaProgram("lua", "lua=5.1"));
 }

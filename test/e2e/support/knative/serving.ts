@@ -11,21 +11,25 @@ import { INGRESS_CLASS } from "./ingress.ts";
 
 const NAMESPACE = "knative-serving";
 
+type Settings = Readonly<Record<string, string>>;
+
 /** The settings that differ from Knative's defaults, by ConfigMap. */
-const SETTINGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const SETTINGS: Readonly<Record<string, Settings>> = {
   "config-network": { "ingress-class": INGRESS_CLASS },
   // The images are only on the nodes. Without a lookup, no cloud is asked for credentials either.
   "config-deployment": { "registries-skipping-tag-resolving": "oaas-operator.local" },
-  "config-autoscaler": { "stable-window": "20s", "scale-to-zero-grace-period": "10s" },
 };
 
+/** Settings of the autoscaler with which a test reaches zero pods sooner. */
+const QUICK = { "stable-window": "20s", "scale-to-zero-grace-period": "10s" };
+
 /** Installs Serving, whose images must be on the nodes, and waits until it admits Services. */
-export async function installServing(cluster: Cluster): Promise<void> {
+export async function installServing(cluster: Cluster, autoscaler: Settings = QUICK): Promise<void> {
   const kube = new Kube(cluster, NAMESPACE);
   const objects = (await knativeManifests(hostRunner))
     .flatMap((text) => [...parseAllDocuments(text)])
     .flatMap((document) => (document.toJS() as AnyObject | null) ?? [])
-    .map(withSettings);
+    .map((object) => withSettings(object, { ...SETTINGS, "config-autoscaler": autoscaler }));
   const apply = (stage: Stage): Promise<void> => {
     const items = objects.filter((object) => stageOf(object) === stage);
     return kube.apply(JSON.stringify({ apiVersion: "v1", kind: "List", items }));
@@ -49,9 +53,9 @@ function stageOf({ kind }: AnyObject): Stage {
   return isProgram ? "programs" : "configuration";
 }
 
-function withSettings(object: AnyObject): AnyObject {
+function withSettings(object: AnyObject, settings: typeof SETTINGS): AnyObject {
   if (object.kind !== "ConfigMap") return object;
-  return { ...object, data: { ...object.data, ...SETTINGS[object.metadata.name] } };
+  return { ...object, data: { ...object.data, ...settings[object.metadata.name] } };
 }
 
 /** The webhook gives its certificate to the API server only after it has started. */
