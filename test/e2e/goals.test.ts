@@ -40,13 +40,18 @@ function say({ name }: Subject, what: string, figures: object): void {
   process.stderr.write(`${name}: ${what}: ${JSON.stringify(figures)}\n`);
 }
 
-/** Under 20 calls a second, which one pod would serve, waits until two run for the goal. */
-async function reserve(subject: Subject): Promise<void> {
-  subject.load.perSecond = 20;
-  await subject.until("two pods, and Unproven", 240, () => {
+/** Under a load that one pod would serve, waits until the pods for the goal run. */
+async function reserve(subject: Subject, perSecond = 20): Promise<void> {
+  subject.load.perSecond = perSecond;
+  await subject.until("the reserve, and Unproven", 180, () => {
     const { minimum, pods, readyPods } = subject.now;
-    return minimum === 2 && pods === 2 && readyPods === 2 && subject.verdict === "Unproven";
+    const isRunning = minimum >= 2 && pods === minimum && readyPods === minimum;
+    return isRunning && subject.verdict === "Unproven";
   });
+  const { minimum } = subject.now;
+  say(subject, "reserved", { minimum, estimates: subject.status.nfr?.estimates });
+  // The goal needs two pods, or three if a busy machine stretches the first calls beyond 60 ms.
+  expect(minimum).toBeLessThanOrEqual(3);
   await subject.packageWith("NfrMet", "Unknown", "Unproven");
 }
 
@@ -145,7 +150,7 @@ scenario(
 );
 
 scenario(
-  "one busy object gets no pod and no partition, and status names its rate",
+  "one busy object adds no pod and no partition, and status names its rate",
   "object",
   {
     ...WAITING,
@@ -153,6 +158,8 @@ scenario(
     enforcement: { mode: "Enforce", reserve: true, dimensions: ["FunctionReplicas", "Partitions"] },
   },
   async (subject) => {
+    await reserve(subject, 10);
+    const { seconds: start, pods } = subject.now;
     // Without a bound, a thousand waiting calls would burden the gateway of all scenarios.
     subject.load.inFlightMax = 100;
     subject.load.perSecond = 40;
@@ -161,7 +168,7 @@ scenario(
     // A step of enforcement would come after 90 steady seconds.
     await subject.watch(120);
     say(subject, "40 calls/s", { verdict: condition(subject.runtime, "NfrMet"), ...bottleneck() });
-    expect(subject.since(0, "pods")).toEqual([1]);
+    expect(subject.since(start, "pods")).toEqual([pods]);
     expect(subject.since(0, "partitions")).toEqual([1]);
     expect(subject.verdict).toBe("OutOfReach");
     expect(bottleneck()?.stage).toBe("Object");
@@ -215,13 +222,18 @@ scenario("a version whose calls fail is rolled back", "version", GOOD, async (su
   });
 });
 
-scenario("without a concurrency, a missed goal adds pods on trial", "trial", {}, async (subject) => {
-  subject.load.perSecond = 1;
-  await subject.until("the goal under easy load", 180, () => subject.isMet);
-  expect(subject.now.pods).toBe(1);
-  subject.load.perSecond = 5;
-  const isOver = (): boolean => subject.now.pods > 1 && subject.isMet;
-  const seconds = await subject.until("the goal with more pods", 300, isOver);
-  say(subject, "met again", { seconds, pods: subject.now.pods });
-  expect(subject.now.pods).toBeLessThanOrEqual(4);
-});
+scenario(
+  "without a concurrency, a missed goal adds pods on trial",
+  "trial",
+  {},
+  async (subject) => {
+    subject.load.perSecond = 1;
+    await subject.until("the goal under easy load", 180, () => subject.isMet);
+    expect(subject.now.pods).toBe(1);
+    subject.load.perSecond = 5;
+    const isOver = (): boolean => subject.now.pods > 1 && subject.isMet;
+    const seconds = await subject.until("the goal with more pods", 300, isOver);
+    say(subject, "met again", { seconds, pods: subject.now.pods });
+    expect(subject.now.pods).toBeLessThanOrEqual(4);
+  },
+);

@@ -5,13 +5,20 @@ import { setTimeout as delay } from "node:timers/promises";
 import { LABELS } from "#api/meta/index.ts";
 import { Load } from "#test/e2e/support/goals/load.ts";
 import { WAITING, workerPackage, workerUrl, type Worker } from "#test/e2e/support/goals/package.ts";
-import { recoverySecondsOf, secondsOf, tallyOf, type Tally } from "#test/e2e/support/goals/tally.ts";
+import {
+  recoverySecondsOf,
+  secondsOf,
+  tallyOf,
+  type Tally,
+} from "#test/e2e/support/goals/tally.ts";
 import { condition, eventually, type Kube } from "#test/e2e/support/kube.ts";
 import type { World } from "#test/e2e/support/world.ts";
 
 import { deploy, ENVIRONMENT, say } from "./bed.ts";
 import type { Workload } from "./functions.ts";
 
+/** An estimate of CPU begins a minute after the start of a pod, and its pods must start too. */
+const WARM_UP_SECONDS = 30;
 const STEP_SECONDS = 90;
 const COUNT_SECONDS = 3;
 
@@ -74,6 +81,8 @@ export async function compare(
     await Promise.all(
       arms.map(({ arm, name, load }) => start(world, name, { ...worker, ...ARMS[arm] }, load)),
     );
+    for (const { load } of arms) load.perSecond = rates[0] ?? 0;
+    await delay(WARM_UP_SECONDS * 1_000);
     const counts = [await countPods(world.kube)];
     const steps: Step[] = [];
     for (const perSecond of rates) {

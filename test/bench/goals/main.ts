@@ -74,7 +74,9 @@ async function compareAll(world: World): Promise<boolean> {
   say(`plot and samples: ${out}`);
   return runs
     .filter(({ arm }) => arm === "reserve")
-    .every(({ steps, goalRps }) => steps.every((one) => one.perSecond > goalRps || one.failed === 0));
+    .every(({ steps, goalRps }) =>
+      steps.every((one) => one.perSecond > goalRps || one.failed === 0),
+    );
 }
 
 const hasHeld = estimates

@@ -27,7 +27,9 @@ export function plot(runs: readonly Run[]): string {
   const size = `${COLUMNS.length * (WIDTH + GAP) + GAP / 2} ${runs.length * (HEIGHT + GAP) + 10}`;
   const charts = runs.flatMap((run, y) =>
     COLUMNS.map((column, x) => {
-      const values = runs.flatMap(({ fn, seconds }) => (fn === run.fn ? seconds : [])).map(column.of);
+      const values = runs
+        .flatMap(({ fn, seconds }) => (fn === run.fn ? seconds : []))
+        .map(column.of);
       const top = Math.ceil(Math.max(1, ...values) / column.unit) * column.unit;
       const at = `${GAP + x * (WIDTH + GAP)} ${GAP / 2 + y * (HEIGHT + GAP)}`;
       return `<g transform="translate(${at})">${chart(run, column, top)}</g>`;

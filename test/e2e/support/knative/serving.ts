@@ -24,7 +24,10 @@ const SETTINGS: Readonly<Record<string, Settings>> = {
 const QUICK = { "stable-window": "20s", "scale-to-zero-grace-period": "10s" };
 
 /** Installs Serving, whose images must be on the nodes, and waits until it admits Services. */
-export async function installServing(cluster: Cluster, autoscaler: Settings = QUICK): Promise<void> {
+export async function installServing(
+  cluster: Cluster,
+  autoscaler: Settings = QUICK,
+): Promise<void> {
   const kube = new Kube(cluster, NAMESPACE);
   const objects = (await knativeManifests(hostRunner))
     .flatMap((text) => [...parseAllDocuments(text)])
