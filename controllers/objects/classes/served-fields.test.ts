@@ -371,6 +371,7 @@ const honoured = [
       ["enforcement.cooldownSeconds", "paces changes; see the tests of goals"],
       ["enforcement.dimensions", "FunctionReplicas is the default"],
       ["enforcement.maxDeltaPercent", "paces changes; see the tests of goals"],
+      ["enforcement.reserve", "needs metrics; see the tests of goals"],
       ["enforcement.stabilitySeconds", "paces changes; see the tests of goals"],
       ["functions[].description", "for people"],
       ["functions[].requirements.availability", "the runtime's is stricter"],

@@ -112,6 +112,7 @@ export const SILENT: ByProperty<string> = {
     durableCalls: "counts once a pod reports a durable method",
     "enforcement.cooldownSeconds": PACE,
     "enforcement.maxDeltaPercent": PACE,
+    "enforcement.reserve": "counts once calls have been measured, or for new data",
     "enforcement.stabilitySeconds": PACE,
     "functions[].description": FOR_PEOPLE,
     "functions[].variables[].description": FOR_PEOPLE,
