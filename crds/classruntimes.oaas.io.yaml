@@ -4223,7 +4223,7 @@ spec:
                       type: string
                       maxLength: 512
                     capacity:
-                      description: What each stage can serve. Set for a class with a throughput goal.
+                      description: The capacity of each stage. Set for a class with a throughput goal.
                       type: object
                       properties:
                         bottleneck:

@@ -126,9 +126,7 @@ export function observe(
       : `${owner.metadata.namespace ?? ""}/${owner.metadata.name ?? ""}`,
     address: parseClassAddress(reader.get(KINDS.ConfigMap, record)?.data),
     deployments: new Map(deployments.map((found) => [found.metadata.name, found])),
-    services: new Map(
-      reader.owned(KINDS.Service, uid).map((found) => [found.metadata.name, found]),
-    ),
+    services: new Map(reader.owned(KINDS.Service, uid).map((one) => [one.metadata.name, one])),
     knativeServices: new Map(
       reader.owned(KNATIVE_SERVICES, uid).map((found) => [found.metadata.name, found]),
     ),

@@ -422,11 +422,9 @@ function planCollection(
   const raisedReplicas = written.shardType === "Basic" ? 0 : (copied?.target ?? 0);
   const partitions = Math.max(written.partitions, split?.target ?? 0);
   const replicas = Math.max(written.replicas, raisedReplicas);
+  const isStep = split?.previous !== undefined;
   // A pod beyond partitions * replicas would hold nothing.
-  const spread = Math.max(
-    partitionsWithPods(observed.runtime, written.partitions),
-    split?.target ?? 0,
-  );
+  const spread = isStep ? partitions : partitionsWithPods(observed.runtime, partitions);
   const planned = Math.max(replicas, Math.min(dataNodes[template], spread * replicas));
   // The stores also count while the class is disabled, and when retained data is used again.
   const { spec: before, status } = observed.collection ?? {};

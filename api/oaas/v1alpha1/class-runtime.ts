@@ -464,7 +464,7 @@ export interface NfrStatus {
    * @x-kubernetes-list-map-keys ["name"]
    */
   readonly observed?: readonly NfrObservation[];
-  /** What each stage can serve. Set for a class with a throughput goal. */
+  /** The capacity of each stage. Set for a class with a throughput goal. */
   readonly capacity?: NfrCapacity;
   /**
    * The figures from which the capacity is computed.
