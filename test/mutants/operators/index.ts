@@ -8,6 +8,7 @@ import { CACHE_MUTANTS } from "./cache.ts";
 import { CLIENT_MUTANTS } from "./client.ts";
 import { CORRECTION_MUTANTS } from "./corrections.ts";
 import { ERASURE_MUTANTS } from "./erasure.ts";
+import { GOAL_MUTANTS } from "./goals.ts";
 import { KIND_MUTANTS } from "./kinds.ts";
 import { LIFECYCLE_MUTANTS } from "./lifecycle.ts";
 import { PASS_MUTANTS } from "./passes.ts";
@@ -26,4 +27,5 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
   ...LIFECYCLE_MUTANTS,
   ...KIND_MUTANTS,
   ...ERASURE_MUTANTS,
+  ...GOAL_MUTANTS,
 ];

@@ -3,7 +3,7 @@
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 import type { ConfigMap, Pod } from "kubernetes-types/core/v1.js";
 
-import { LABELS } from "#api/meta/index.ts";
+import { LABELS, REASONS } from "#api/meta/index.ts";
 import type { ClassRuntime, ClassRuntimeSpec, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { plan, type ObservedRuntime } from "#controllers/class-runtime/plan.ts";
 import { dataPods } from "#controllers/class-runtime/plan/goals/class-goals.ts";
@@ -50,6 +50,7 @@ export class ClassWorld {
   /** The contents of the record of the values that goals have raised. */
   record: Readonly<Record<string, string>> | undefined;
   rps = 0;
+  /** The messages of the Events that report a step. */
   readonly events: string[] = [];
   readonly #model: ClassModel;
   #deployment: Deployment | undefined;
@@ -126,7 +127,8 @@ export class ClassWorld {
       ...fields,
       conditions: conditions.map((one) => ({ ...one, lastTransitionTime })),
     };
-    this.events.push(...events.map(({ message }) => message));
+    const steps = events.filter(({ reason }) => reason === REASONS.NfrApplied);
+    this.events.push(...steps.map(({ message }) => message));
   }
 
   #observe(error: number | undefined): ObservedRuntime {

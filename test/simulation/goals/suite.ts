@@ -9,6 +9,7 @@ import { Dice } from "#controllers/runtime/testing/index.ts";
 
 import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
 import { simulateDimensions } from "./dimensions.ts";
+import { simulateReserve } from "./reserve.ts";
 import { simulateRollouts } from "./rollouts.ts";
 import { FunctionWorld, type Faults, type Shape } from "./world.ts";
 
@@ -68,7 +69,9 @@ export function simulate(options: SeedOptions): Promise<SeedReport> {
   }
   const others = simulateDimensions(dice.fork(), steps);
   const rollouts = simulateRollouts(dice.fork());
-  const trace = [...run.lines, ...others.lines, ...rollouts.lines];
+  const reserve = simulateReserve(dice.fork());
+  const parts = [run, others, rollouts, reserve];
+  const trace = parts.flatMap(({ lines }) => lines);
   const digest = sha256Hex(utf8Encode(trace.join("\n"))).slice(0, 16);
   const injected = {
     ...(isBackground ? { "background-work": 1 } : {}),
@@ -81,9 +84,9 @@ export function simulate(options: SeedOptions): Promise<SeedReport> {
   return Promise.resolve({
     seed,
     digest,
-    violations: [...run.violations, ...others.violations, ...rollouts.violations],
+    violations: parts.flatMap(({ violations }) => violations),
     trace,
-    faults: { ...injected, ...others.faults },
+    faults: { ...injected, ...others.faults, ...reserve.faults },
     writes: run.changes,
   });
 }
@@ -189,6 +192,9 @@ export const suite: Suite = {
     "lost-status": 400,
     "lost-record": 400,
     rebuild: 400,
+    noise: 300,
+    stall: 300,
+    "full-database": 400,
     "enforce-off": 400,
     "reverted-request": 30,
     FunctionCpu: 300,
