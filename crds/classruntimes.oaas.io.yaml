@@ -4218,6 +4218,12 @@ spec:
                           - target
                       maxItems: 256
                       x-kubernetes-list-type: atomic
+                    availability:
+                      description: Share of all calls of the last five minutes that were answered. Absent below 20 calls.
+                      type: string
+                      pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                      minLength: 1
+                      maxLength: 25
                     budget:
                       description: Requests of all pods beside constraints.budget.
                       type: string

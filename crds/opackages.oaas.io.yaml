@@ -4504,8 +4504,10 @@ spec:
                     type: object
                     properties:
                       achievedAvailability:
-                        description: "The same as plannedAvailability, but set only while all planned copies exist and are
-                          as far apart as it assumes: each on its own node, or in its planned site."
+                        description: "The lower of plannedAvailability and the share of calls that were answered in the last
+                          five minutes, if at least 20 were measured. Set only while all planned
+                          copies exist and are as far apart as the plan assumes: each on its own
+                          node, or in its planned site."
                         type: string
                         pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
                         minLength: 1

@@ -464,6 +464,8 @@ export interface NfrStatus {
    * @x-kubernetes-list-map-keys ["name"]
    */
   readonly observed?: readonly NfrObservation[];
+  /** Share of all calls of the last five minutes that were answered. Absent below 20 calls. */
+  readonly availability?: DecimalString;
   /** The capacity of each stage. Set for a class with a throughput goal. */
   readonly capacity?: NfrCapacity;
   /**

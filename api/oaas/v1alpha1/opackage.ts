@@ -617,8 +617,9 @@ export interface DeploymentStatus {
   /** Planned availability, calculated from `replicas` and the availability of the nodes. */
   readonly plannedAvailability?: DecimalString;
   /**
-   * The same as plannedAvailability, but set only while all planned copies exist and are as far
-   * apart as it assumes: each on its own node, or in its planned site.
+   * The lower of plannedAvailability and the share of calls that were answered in the last five
+   * minutes, if at least 20 were measured. Set only while all planned copies exist and are as far
+   * apart as the plan assumes: each on its own node, or in its planned site.
    */
   readonly achievedAvailability?: DecimalString;
   /**

@@ -306,3 +306,13 @@ describe("enforcement", () => {
     expect(fixed.replicas).toBe(1);
   });
 });
+
+it.each([
+  [{ calls: 19, failures: 19 }, undefined],
+  [{ calls: 20, failures: 20 }, "0"],
+  [{ calls: 400, failures: 1 }, "0.9975"],
+])("the availability of a class with %j is %s, and absent without metrics", (calls, want) => {
+  const world = new World();
+  expect(world.pass(measure(calls)).nfr?.availability).toBe(want);
+  expect(world.pass(undefined).nfr?.availability).toBeUndefined();
+});

@@ -14,6 +14,7 @@ import { compareText, nonEmpty, present } from "#controllers/objects/index.ts";
 
 import type { ObservedRuntime, RuntimePlan } from "../plan.ts";
 import type { ClassGoals } from "../plan/goals/class-goals.ts";
+import { sumCalls } from "../plan/goals/figures.ts";
 import { hasGoals } from "../plan/goals/judge.ts";
 import type { Measurement } from "../plan/goals/measurement.ts";
 import { decimal, formatTime, writeApplied, writeMemory } from "../plan/goals/memory.ts";
@@ -32,6 +33,8 @@ export interface GoalsStatus {
 const REFRESH_MS = 60_000;
 /** The refresh interval of the figures of a class without goals. */
 const REFRESH_IDLE_MS = 300_000;
+/** Among fewer calls, a single failure would decide the availability of a class. */
+const AVAILABILITY_CALLS_MIN = 20;
 const MESSAGE_MAX = 2_000;
 
 /** The status of the goals: measured and wanted values, and the state of their enforcement. */
@@ -136,6 +139,7 @@ function nfrOf(
       goals.figures === undefined && goals.mode !== "Disabled"
         ? nonEmpty(before?.observed)
         : nonEmpty(measured.flatMap((one) => observationOf(one, goals))),
+    availability: availabilityOf(goals),
     capacity: goals.throughput.capacity,
     estimates: nonEmpty(goals.throughput.estimates),
     served: goals.throughput.served,
@@ -171,6 +175,11 @@ function observationOf(
   });
   if (figures === undefined || Object.keys(known).length === 0) return [];
   return [{ name, ...known, time: formatTime(figures.atMs) }];
+}
+
+function availabilityOf({ figures }: ClassGoals): string | undefined {
+  const { calls = 0, failures = 0 } = sumCalls([...(figures?.calls.values() ?? [])]);
+  return calls < AVAILABILITY_CALLS_MIN ? undefined : share(1 - failures / calls);
 }
 
 function share(value: number): string {

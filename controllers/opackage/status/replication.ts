@@ -70,7 +70,9 @@ export function replicationFields(
     .flatMap(apartReports)
     .every(({ reason }) => reason === REASONS.Available);
   const plannedAvailability = availabilityText(data.availability);
-  const achievedAvailability = isAchieved && isApart ? plannedAvailability : undefined;
+  const measured = existing.flatMap(({ status }) => status?.nfr?.availability ?? []).map(Number);
+  const lowest = availabilityText(Math.min(data.availability, ...measured));
+  const achievedAvailability = isAchieved && isApart ? lowest : undefined;
   return present({ copies, survives, plannedAvailability, achievedAvailability });
 }
 

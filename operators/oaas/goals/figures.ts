@@ -226,6 +226,6 @@ function availabilities(
     totals.set(key, total);
   }
   return [...totals.values()].flatMap(({ sample, calls, failures }) =>
-    calls === 0 ? [] : [[sample, { failures, availability: 1 - failures / calls }] as const],
+    calls === 0 ? [] : [[sample, { calls, failures, availability: 1 - failures / calls }] as const],
   );
 }

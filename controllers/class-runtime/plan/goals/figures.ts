@@ -17,6 +17,8 @@ export interface CallFigures {
   readonly inFlight?: number;
   /** Share of the calls of the last five minutes that did not end in a system error. */
   readonly availability?: number;
+  /** Number of calls of the last five minutes. */
+  readonly calls?: number;
   /** Number of calls of the last five minutes that ended in a system error. */
   readonly failures?: number;
   /** Stored calls per second that ran successfully. */
@@ -111,6 +113,7 @@ export function sumCalls(parts: readonly CallFigures[]): CallFigures {
     ...total(parts, "failedRps"),
     ...total(parts, "slowRps"),
     ...total(parts, "inFlight"),
+    ...total(parts, "calls"),
     ...total(parts, "failures"),
     ...total(parts, "backgroundRps"),
     ...worst(parts, "backgroundDelayMs", Math.max),
