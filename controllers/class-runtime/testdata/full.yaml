@@ -316,6 +316,7 @@ spec:
   enforcement:
     mode: Enforce
     dimensions: [FunctionReplicas]
+    reserve: true
     stabilitySeconds: 60
     cooldownSeconds: 30
     maxDeltaPercent: 50
