@@ -7,6 +7,7 @@ import type { ConfigMap, Pod } from "kubernetes-types/core/v1.js";
 import { LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
 import {
   CLASS_RUNTIME,
+  collectionNameOf,
   DEFAULT_ENVIRONMENT,
   ENVIRONMENT,
   ODGM_COLLECTION,
@@ -16,6 +17,7 @@ import {
   type SourceSelector,
 } from "#api/oaas/v1alpha1/index.ts";
 import { classAddressName, parseClassAddress } from "#api/workload/oaas/classes/class-address.ts";
+import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 import { SERVICE_NAME_LABEL, type FunctionUrlSettings } from "#controllers/objects/index.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
@@ -204,8 +206,9 @@ export function runtimeOfEndpoints({ metadata }: Live, reader: Reader): readonly
 function observeGoals(
   runtime: ClassRuntime,
   reader: Reader,
-): Pick<ObservedRuntime, "grid" | "goalsRecord" | "storedGoals"> {
-  const { namespace = "" } = runtime.metadata;
+): Pick<ObservedRuntime, "grid" | "goalsRecord" | "storedGoals" | "hasIdentity"> {
+  const { namespace = "", name = "" } = runtime.metadata;
+  const { identity } = collectionNames(namespace, collectionNameOf(namespace, name));
   const grid = runtime.spec.collection?.grid;
   // The record is read by name, because it may have been retained by an earlier runtime.
   const record = reader.get(KINDS.ConfigMap, { namespace, name: goalsRecordName(runtime) });
@@ -213,6 +216,7 @@ function observeGoals(
     grid: grid === undefined ? undefined : reader.get(COLLECTIONS, { namespace, name: grid }),
     goalsRecord: record && (record.data ?? {}),
     storedGoals: record,
+    hasIdentity: reader.get(KINDS.ConfigMap, { namespace, name: identity }) !== undefined,
   };
 }
 

@@ -151,6 +151,8 @@ export interface ObservedRuntime {
   readonly caRenewal?: RenewCa | undefined;
   /** Why a gateway may not route the class yet. */
   readonly missingRoute?: string | undefined;
+  /** True if its data has an identity record, which retained data keeps. */
+  readonly hasIdentity?: boolean;
   /** The number of gateway pods; undefined until it is known. */
   readonly gatewayCount?: number | undefined;
   readonly gatewayFaults?: GatewayFaults | undefined;

@@ -59,8 +59,8 @@ describe("the minimum", () => {
   it("counts the CPU of busy pods, also for a rate above the goal", () => {
     const limited = { deployment: { image: "i:1", resources: { limits: { cpu: "200m" } } } };
     const world = worldOf(goalOf(50), { provision: limited });
-    expect(world.run(1, { okRps: 4, runMs: 6, cpuMillicores: 45 }).minimum).toBe(1);
-    expect(world.run(1, { okRps: 10, runMs: 6, cpuMillicores: 50 }).minimum).toBe(2);
+    expect(world.run(1, { okRps: 2, runMs: 6, cpuMillicores: 15 }).minimum).toBe(1);
+    expect(world.run(1, { okRps: 4, runMs: 6, cpuMillicores: 20 }).minimum).toBe(2);
     expect(world.nfr?.capacity?.bottleneck).toMatchObject({ stage: "Cpu" });
     expect(world.run(1, { okRps: 90, runMs: 6, cpuMillicores: 450 }).minimum).toBe(4);
     expect(world.run(9, "unmeasured").minimum).toBe(4);
@@ -220,14 +220,18 @@ describe("NfrMet", () => {
 describe("data pods", () => {
   const data = { addons: ["Odgm"], collection: { partitions: 8 }, ...goalOf(3_000) } as const;
 
-  function created(spec: Partial<ClassRuntimeSpec>, readyNodes = 9): GoalsWorld {
+  function created(
+    spec: Partial<ClassRuntimeSpec>,
+    readyNodes = 9,
+    hasIdentity = false,
+  ): GoalsWorld {
     const world = new GoalsWorld({ functions: [{ name: "work", provision }], ...data, ...spec });
     const { apiVersion, metadata } = world.runtime;
     const annotations = { [ANNOTATIONS.plannedPartitions]: "true" };
     world.runtime = { ...world.runtime, metadata: { ...metadata, annotations } };
     const status = { readyNodes };
     const environment = { apiVersion, kind: "Environment", metadata, spec: {}, status } as const;
-    world.seen = { environment: { kind: "found", environment } };
+    world.seen = { environment: { kind: "found", environment }, hasIdentity };
     return world.run(2, "idle");
   }
   const enforcement = { mode: "Enforce", reserve: true } as const;
@@ -242,6 +246,10 @@ describe("data pods", () => {
     ["no more without reserve", { templateHint: "Cloud" }, 9, 1],
   ] as const)("of new data: %s", (_name, spec, readyNodes, nodes) => {
     expect(created(spec, readyNodes).collection?.spec.nodes).toBe(nodes);
+  });
+
+  it("of retained data stay when it is opened with reserve", () => {
+    expect(created({ enforcement }, 9, true).collection?.spec.nodes).toBe(1);
   });
 
   it("of existing data stay when reserve is set, and status says what the goal needs", () => {

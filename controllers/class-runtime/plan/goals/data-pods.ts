@@ -21,8 +21,8 @@ export function partitionsWithPods({ metadata, spec }: ClassRuntime, partitions:
 }
 
 /**
- * The data pods with the reserve, within the bounds and the ready nodes. Only a collection that is
- * yet to be created gets one, because further pods would move existing data.
+ * The data pods with the reserve, within the bounds and the ready nodes. Only new data gets one,
+ * because further pods would move existing or retained data.
  */
 export function reserveDataPods(
   observed: ObservedRuntime,
@@ -31,7 +31,8 @@ export function reserveDataPods(
 ): number {
   const { runtime, collection, environment } = observed;
   const { spec } = runtime;
-  const isNew = collection === undefined && spec.collection?.group === undefined && nodes > 0;
+  const hasData = collection !== undefined || observed.hasIdentity === true;
+  const isNew = !hasData && spec.collection?.group === undefined && nodes > 0;
   if (!isNew || !isReserved(spec) || !hasMethods(spec)) return nodes;
   const needed = Math.ceil((spec.requirements?.throughputRps ?? 0) / PARTITION_METHOD_RPS);
   const { status } = environment.kind === "found" ? environment.environment : {};

@@ -16,12 +16,16 @@ export interface Round {
   /** The CPU usage of the ready pods; undefined while it includes the start of one. */
   readonly cpuMillicores: number | undefined;
   readonly readyPods: number;
+  /** The CPU limit of one pod; Infinity without one. */
+  readonly limitMillicores: number;
   /** The calls that can run at once, as far as the spec tells. */
   readonly slots: number;
 }
 
 /** Below this usage of a pod, ten times that of an idle one, CPU says little about a call. */
 const BUSY_MILLICORES = 50;
+/** A small pod is nearly full at that usage, so a tenth of its limit counts, down to this. */
+const BUSY_MILLICORES_MIN = 20;
 const FAILED_SHARE_MAX = 0.05;
 /** An object has a queue from this many calls in flight. */
 const QUEUE_MIN = 5;
@@ -48,7 +52,8 @@ export function sampleOf(round: Round): CostSample {
     runsOf(figures, bindings, "long").ok >= CALLS_MIN &&
     failedShareOf(runsOf(figures, bindings, "latest")) <= FAILED_SHARE_MAX;
   const runMs = isSound ? runMsOf(figures, bindings) : undefined;
-  const isBusy = readyPods > 0 && cpuMillicores >= readyPods * BUSY_MILLICORES;
+  const busy = Math.min(BUSY_MILLICORES, Math.max(BUSY_MILLICORES_MIN, round.limitMillicores / 10));
+  const isBusy = readyPods > 0 && cpuMillicores >= readyPods * busy;
   return {
     atMs: figures.atMs,
     runMs: runMs !== undefined && (rps * runMs) / 1_000 <= slots ? runMs : undefined,

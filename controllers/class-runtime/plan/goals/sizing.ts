@@ -126,7 +126,9 @@ function estimateOf(
     fn.maxConcurrency === 0 ? Infinity : fn.maxConcurrency * (callers ?? Infinity),
   );
   const cpuMillicores = isSettled(input) ? input.usage.cpuMillicores : undefined;
-  return learn(before, sampleOf({ figures, bindings, cpuMillicores, readyPods, slots }));
+  const limitMillicores = requestOf(fn, "cpu").limit;
+  const round = { figures, bindings, cpuMillicores, readyPods, limitMillicores, slots };
+  return learn(before, sampleOf(round));
 }
 
 function modelOf(fn: FunctionPlan, { runMs, cpuMs }: NfrEstimate): PodModel {
