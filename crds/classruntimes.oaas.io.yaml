@@ -4335,6 +4335,12 @@ spec:
                             pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
                             minLength: 1
                             maxLength: 25
+                          cpuSamples:
+                            description: Samples of the CPU time, counted up to four.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
                           name:
                             description: The function.
                             type: string
@@ -4352,12 +4358,18 @@ spec:
                             pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
                             minLength: 1
                             maxLength: 25
+                          runSamples:
+                            description: Samples of the run time, counted up to four.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
                           served:
                             description: Set once it has served its own throughputRps.
                             type: object
                             properties:
                               pods:
-                                description: The minimum of pods at that time.
+                                description: The pods that served it.
                                 type: integer
                                 format: int32
                                 minimum: 0
@@ -4369,15 +4381,24 @@ spec:
                                 minLength: 1
                                 maxLength: 25
                               version:
-                                description: The version that served.
+                                description: Identifies the version and the settings that served.
                                 type: string
                                 maxLength: 64
                             required:
                               - pods
                               - throughputRps
                               - version
+                          setup:
+                            description: Identifies the present version, settings and number of pods.
+                            type: string
+                            maxLength: 64
+                          setupTime:
+                            description: When the setup last changed. A proof needs a minute after it.
+                            type: string
+                            format: date-time
+                            maxLength: 64
                           share:
-                            description: Its share of the calls of the class's functions.
+                            description: Its share of the calls of the class, reads and writes included.
                             type: string
                             pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
                             minLength: 1
@@ -4386,6 +4407,10 @@ spec:
                             description: The round of queries that last changed a cost or the share.
                             type: string
                             format: date-time
+                            maxLength: 64
+                          version:
+                            description: The version whose samples are counted.
+                            type: string
                             maxLength: 64
                         required:
                           - name
@@ -4746,7 +4771,7 @@ spec:
                       type: object
                       properties:
                         pods:
-                          description: The minimum of pods at that time.
+                          description: The pods that served it.
                           type: integer
                           format: int32
                           minimum: 0
@@ -4758,7 +4783,7 @@ spec:
                           minLength: 1
                           maxLength: 25
                         version:
-                          description: The version that served.
+                          description: Identifies the version and the settings that served.
                           type: string
                           maxLength: 64
                       required:

@@ -52,27 +52,45 @@ export interface NfrEstimate {
   readonly runMs?: DecimalString;
   /** CPU time of a call. */
   readonly cpuMs?: DecimalString;
-  /** Its share of the calls of the class's functions. */
+  /** Its share of the calls of the class, reads and writes included. */
   readonly share?: DecimalString;
   /** The pods that its goal needs, before any bound. */
   readonly pods?: Int32;
   /** Set once it has served its own throughputRps. */
   readonly served?: NfrProof;
+  /**
+   * The version whose samples are counted.
+   *
+   * @maxLength 64
+   */
+  readonly version?: string;
+  /** Samples of the run time, counted up to four. */
+  readonly runSamples?: Int32;
+  /** Samples of the CPU time, counted up to four. */
+  readonly cpuSamples?: Int32;
+  /**
+   * Identifies the present version, settings and number of pods.
+   *
+   * @maxLength 64
+   */
+  readonly setup?: string;
+  /** When the setup last changed. A proof needs a minute after it. */
+  readonly setupTime?: Time;
   /** The round of queries that last changed a cost or the share. */
   readonly time?: Time;
 }
 
 /**
- * A rate that was served for a minute within the other goals. It ends with a new version or a lower
- * minimum of pods.
+ * A rate that was served for a minute within the other goals. It ends with a new version, other
+ * settings or fewer pods.
  */
 export interface NfrProof {
   /** Calls per second. */
   readonly throughputRps: DecimalString;
-  /** The minimum of pods at that time. */
+  /** The pods that served it. */
   readonly pods: Int32;
   /**
-   * The version that served.
+   * Identifies the version and the settings that served.
    *
    * @maxLength 64
    */

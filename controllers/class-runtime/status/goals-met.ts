@@ -60,7 +60,8 @@ export function metEvents(
   if (now === undefined || now.reason === before?.reason) return [];
   const event = { reason: now.reason, action: "Measure", message: now.message };
   if (now.status === "False") return [{ type: "Warning", ...event }];
-  return now.status === "True" && before?.status === "False" ? [{ type: "Normal", ...event }] : [];
+  const isRecovered = now.status === "True" || now.reason === REASONS.Unproven;
+  return isRecovered && before?.status === "False" ? [{ type: "Normal", ...event }] : [];
 }
 
 /** The measured value beside its goal, for the function that is furthest from its goals. */

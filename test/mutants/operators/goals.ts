@@ -33,6 +33,14 @@ export const GOAL_MUTANTS: readonly Mutant[] = [
     killers: [inSimulation("no seed has too many pods in full-database")],
   },
   {
+    id: "estimate-counts-idling",
+    breaks: "Pods grow without load, because each idle pod raises the CPU cost of a call.",
+    file: `${GOALS}/sample.ts`,
+    find: "const LOADED_SHARE = 0.35;",
+    replace: "const LOADED_SHARE = 0;",
+    killers: [inSimulation("no seed has too many pods in noise")],
+  },
+  {
     id: "reserve-ignored",
     breaks: "Calls fail when the declared load comes, because no pods were reserved.",
     file: `${GOALS}/reserve.ts`,

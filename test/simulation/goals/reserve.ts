@@ -9,6 +9,9 @@ const SLOTS = 4;
 const CONCURRENCY = 3;
 const QUEUE_PER_POD = 40;
 const PODS_MAX = 20;
+/** The CPU of a pod without calls, and that of each call in a second. */
+const IDLE_MILLICORES = 60;
+const CALL_MILLICORES = 0.1;
 const ROUND_SECONDS = 15;
 /** The minimum may exceed the true need by this factor. A stall of two minutes adds 21 %. */
 const EXCESS_MAX = 1.5;
@@ -76,8 +79,10 @@ class Run {
     this.#goalRps = Math.round((need * CONCURRENCY * 1_000) / this.#runMs);
     this.#podsMax = Math.ceil(need * EXCESS_MAX);
     const scale = { concurrency: CONCURRENCY, max: PODS_MAX };
+    // With this limit, idle CPU alone asks for more pods than there are, unless it is ignored.
+    const deployment = { image: "i:1", resources: { limits: { cpu: "400m" } } };
     this.#world = new GoalsWorld({
-      functions: [{ name: "work", provision: { deployment: { image: "i:1" } }, scale }],
+      functions: [{ name: "work", provision: { deployment }, scale }],
       requirements: { throughputRps: this.#goalRps },
       enforcement: { mode: "Enforce", reserve: true },
     }).run(1, "idle");
@@ -129,6 +134,7 @@ class Run {
     const noise = (error * this.#dice.int(90, 110)) / 100;
     return {
       okRps: mean("ok", 60),
+      cpuMillicores: IDLE_MILLICORES * this.#world.replicas + CALL_MILLICORES * mean("ok", 60),
       failedRps: mean("failed", 60),
       inFlight: mean("inFlight", 1),
       runMs: (1_000 * noise * mean("inFlight", 30)) / mean("ok", 30),

@@ -135,7 +135,9 @@ class Run {
     });
     // Each wrong measurement may cause an extra change, but must never break a bound.
     if (turns.length > TURNS_MAX && isHonest) this.#violate(`oscillation: ${turns.length} turns`);
-    const missedShare = missed / (PHASE_SECONDS - climbSeconds);
+    // A load just above the capacity misses the goal late, and the one step that follows takes as
+    // long for background work as for calls. So the second climb does not shrink the allowance.
+    const missedShare = missed / (PHASE_SECONDS - climbSeconds / climbs);
     if (!isHot && missedShare > 0.1) {
       this.#violate(`goal: missed in ${Math.round(missedShare * 100)} % of the time`);
     }

@@ -34,7 +34,8 @@ describe("the minimum", () => {
     world.run(4, light);
     expect(world.nfr?.capacity).toEqual({ bottleneck, stages: [bottleneck] });
     world.edit(goalOf(40));
-    expect(world.run(1, light).minimum).toBe(1);
+    expect(world.run(1, light).minimum).toBe(2);
+    expect(world.run(20, light).minimum).toBe(1);
   });
 
   it.each([
@@ -90,7 +91,7 @@ describe("the minimum", () => {
       scale: { concurrency: 1 },
     }));
     const { nfr } = worldOf({ functions }).run(2, light);
-    expect(nfr?.estimates).toMatchObject([{ name: "work", share: "1" }]);
+    expect(nfr?.estimates).toMatchObject([{ name: "work", share: "1" }, { name: "other" }]);
     const world = worldOf({ functions });
     const estimates = [{ name: "work", share: "0.25", runMs: "50" }];
     world.runtime = { ...world.runtime, status: { nfr: { estimates } } };
@@ -117,10 +118,11 @@ describe("the minimum", () => {
 });
 
 it("an estimate moves by at most 2 % a round, however many passes see the round", () => {
-  const sample = { atMs: 15_000, runMs: 1_500, cpuMs: 0.1, share: 1 };
-  const once = learn({ name: "work", runMs: "50", cpuMs: "2", share: "0" }, sample);
+  const sample = { atMs: 15_000, runMs: 1_500, cpuMs: 0.1, share: 1, isCpuBound: false };
+  const known = { name: "work", version: "1", runSamples: 4, cpuSamples: 4 };
+  const once = learn({ ...known, runMs: "50", cpuMs: "2", share: "0" }, sample, "1");
   expect(once).toMatchObject({ runMs: "50.95", cpuMs: "1.962", share: "0.019" });
-  expect(learn(once, sample)).toBe(once);
+  expect(learn(once, sample, "1")).toBe(once);
 });
 
 describe("NfrMet", () => {
@@ -140,23 +142,22 @@ describe("NfrMet", () => {
     ["the class", {}, {}, ""],
     ["a function", { requirements: {} }, goalOf(100), "work: "],
   ])("is Met once %s has served the goal, until a new version", (_name, spec, fn, prefix) => {
-    const world = worldOf(spec, fn).run(1, light).run(1, full).run(9, light);
+    const world = worldOf(spec, fn).run(6, light).run(1, full).run(9, light);
     expect(world.met).toBe(`True Met: ${prefix}served 104 calls/s, goal 100`);
     world.revision += 1;
     expect(world.run(1, light).met).toMatch(/^Unknown Unproven/);
   });
 
-  it("loses its proof with a lower minimum or a higher goal", () => {
-    const proven = () => worldOf().run(1, light).run(1, full);
-    expect(proven().run(60, { ...light, runMs: 20 }).met).toMatch(/^Unknown Unproven/);
-    const world = proven();
+  it("loses its proof with a higher goal", () => {
+    const world = worldOf().run(6, light).run(1, full);
+    expect(world.met).toMatch(/^True/);
     world.edit(goalOf(110));
     expect(world.run(1, light).met).toMatch(/^Unknown Unproven/);
   });
 
   it("takes no proof from late calls, and tells of a miss and of the recovery once", () => {
     const world = worldOf()
-      .run(1, light)
+      .run(6, light)
       .run(3, { ...full, ...late });
     expect(world.met).toMatch(/^False NotMet: work: p95 900 ms, goal 500 ms/);
     expect(world.nfr?.served).toBeUndefined();
@@ -179,7 +180,7 @@ describe("NfrMet", () => {
     expect([costly.minimum, costly.met]).toEqual([10, expect.stringMatching(/^Unknown Unproven/)]);
     const small = worldOf({}, { scale: { concurrency: 3, max: 1 } }).run(1, light);
     expect(small.met).toMatch(/^False OutOfReach/);
-    expect(small.run(1, full).met).toMatch(/^True Met/);
+    expect(small.run(5, full).met).toMatch(/^True Met/);
   });
 
   it("names maxConcurrency", () => {
@@ -210,11 +211,84 @@ describe("NfrMet", () => {
   ])("blames one object, or not, if %s", (_name, load, isBlamed) => {
     const resolvedClass = { functions: [{ name: "work", concurrency: "Exclusive" }] } as const;
     const world = worldOf({ addons: ["Odgm"], resolvedClass })
-      .run(1, light)
+      .run(6, light)
       .run(3, load);
     expect(/^False OutOfReach: .*one object: 20 calls\/s/.test(world.met)).toBe(isBlamed);
     expect(world.minimum).toBe(2);
   });
+});
+
+describe("an estimate", () => {
+  it("does not rise with the idle CPU of added pods", () => {
+    const world = worldOf();
+    for (let round = 0; round < 60; round += 1)
+      world.run(1, { okRps: 5, runMs: 5, cpuMillicores: 60 * world.replicas + 5 });
+    expect(world.minimum).toBe(2);
+    expect(world.run(60, { okRps: 40, runMs: 5, cpuMillicores: 1_100 }).minimum).toBe(4);
+  });
+
+  it("has a share that counts reads and writes, also of rare calls", () => {
+    const world = worldOf(goalOf(3_000));
+    const runs = new Map([["", { ok: 30, failed: 0, seconds: 1.5 }]]);
+    const calls = new Map(Object.entries({ work: { okRps: 0.1 }, "": { okRps: 0.15 } }));
+    const ran = new Map([["work", { latest: runs, long: runs }]]);
+    const figures = { atMs: world.nowMs + 15_000, pods: new Map(), calls, runs: ran };
+    world.seen = { measured: { source: "prometheus", problem: undefined, figures } };
+    expect(world.run(1, "idle").nfr?.estimates?.[0]?.share).toBe("0.4");
+  });
+
+  it("forgets a cold start and the cost of the last version", () => {
+    const world = worldOf().run(1, { okRps: 2, runMs: 1_400 }).run(4, light);
+    expect(world.events.at(-1)).toBe("Normal Unproven");
+    expect(world.nfr?.estimates?.[0]?.runMs).toBe("50");
+    world.revision += 1;
+    expect(world.run(1, { okRps: 2, runMs: 500 }).nfr?.estimates?.[0]?.runMs).toBe("500");
+  });
+
+  it("stays as it is under noise of 10 %", () => {
+    const world = worldOf().run(6, light);
+    const before = world.nfr?.estimates;
+    world.run(1, { ...light, runMs: 54 }).run(2, { ...light, runMs: 46 });
+    expect(world.nfr?.estimates).toEqual(before);
+  });
+
+  it("goes on after the clock was set back", () => {
+    const world = worldOf().run(1, light);
+    world.nowMs -= 86_400_000;
+    expect(world.run(1, { ...light, runMs: 80 }).nfr?.estimates?.[0]?.runMs).toBe("80");
+  });
+
+  it("reads a CPU limit of zero as none", () => {
+    const deployment = { image: "i:1", resources: { limits: { cpu: "0" } } };
+    const world = worldOf({}, { provision: { deployment } });
+    expect(world.run(3, { ...light, cpuMillicores: 200 }).minimum).toBe(2);
+  });
+});
+
+it.each([
+  ["scale.max", { functions: [{ name: "work", provision, scale: { concurrency: 3, max: 1 } }] }],
+  ["maxConcurrency", { constraints: { maxConcurrency: 1 } }],
+  ["latencyMs", { requirements: { throughputRps: 100, latencyMs: 200 } }],
+])("a proof ends with a lower %s, though the last minute's rate is high", (_name, spec) => {
+  const world = worldOf().run(8, light).run(1, full);
+  expect(world.met).toMatch(/^True/);
+  world.edit(spec);
+  expect(world.run(2, full).nfr?.served).toBeUndefined();
+});
+
+it("a proof ends when the scaler removes pods that gave it", () => {
+  const world = worldOf({ enforcement: { mode: "Observe" } });
+  world.replicas = 10;
+  expect(world.run(8, full).met).toMatch(/^True/);
+  world.replicas = 1;
+  expect(world.run(1, full).nfr?.served).toBeUndefined();
+});
+
+it("the reserve rises at the pace that the user has set", () => {
+  const pace = { stabilitySeconds: 60, cooldownSeconds: 300, maxDeltaPercent: 10 };
+  const enforcement = { mode: "Enforce", reserve: true, ...pace } as const;
+  const world = worldOf({ ...goalOf(300), enforcement });
+  expect([4, 1, 19, 1].map((rounds) => world.run(rounds, light).minimum)).toEqual([1, 2, 2, 3]);
 });
 
 describe("data pods", () => {

@@ -161,7 +161,9 @@ function measureFunction(
     verdicts: seen === undefined ? [] : judgeGoals(goals, seen, slots),
     readyPods: readyNames(pods).length,
     state,
-    decision: reserved ? decideReserved(before, input, reserved) : decideReplicas(before, input),
+    decision: reserved
+      ? decideReserved(before, input, reserved, runtime.spec.enforcement)
+      : decideReplicas(before, input),
     isEnforced: followsGoals && isOurs,
     sizing,
   };

@@ -1,5 +1,6 @@
-// Learns what a call of a function costs. An estimate moves towards each sample by less than 2 % a
-// round, which approximates a median: a provider that stalls for minutes barely changes it.
+// Learns what a call of a function costs. After the first samples of a version, an estimate moves
+// towards each sample by less than 2 % a round, which approximates a median: a provider that stalls
+// for minutes barely changes it.
 
 import type { NfrEstimate } from "#api/oaas/v1alpha1/index.ts";
 import { present } from "#controllers/objects/index.ts";
@@ -12,35 +13,54 @@ export interface CostSample {
   readonly runMs: number | undefined;
   readonly cpuMs: number | undefined;
   readonly share: number | undefined;
+  /** True if `cpuMs` may be mostly the idling of added pods, so that it is only an upper bound. */
+  readonly isCpuBound: boolean;
 }
 
 /** The largest step. With the rounding to four digits it stays below 2 %. */
 const STEP = 0.019;
+/** Samples within this share of an estimate change nothing, so that noise causes no writes. */
+const DEAD_BAND = 0.1;
+/** This many samples of a version replace the estimate. They outlast a cold start. */
+const FIRST_SAMPLES = 4;
 
-/**
- * Returns the estimate after one round. A round counts once, however many passes see it. Samples
- * within one step change nothing, so that steady calls cause no writes.
- */
-export function learn(before: NfrEstimate, sample: CostSample): NfrEstimate {
+/** Returns the estimate after one round. A round counts once, however many passes see it. */
+export function learn(before: NfrEstimate, sample: CostSample, version: string): NfrEstimate {
   const time = formatTime(sample.atMs);
-  if (before.time !== undefined && before.time >= time) return before;
-  const runMs = approach(before.runMs, sample.runMs, Number(before.runMs) * STEP);
-  const cpuMs = approach(before.cpuMs, sample.cpuMs, Number(before.cpuMs) * STEP);
-  // A share moves by points, since a relative step could never leave zero.
-  const share = approach(before.share, sample.share, STEP);
-  if (runMs === before.runMs && cpuMs === before.cpuMs && share === before.share) return before;
-  return present({ ...before, runMs, cpuMs, share, time });
+  if (before.time === time) return before;
+  const { runSamples = 0, cpuSamples = 0 } = before.version === version ? before : {};
+  const stepOf = (samples: number, step: number) => (samples < FIRST_SAMPLES ? Infinity : step);
+  const isIdling = sample.isCpuBound && Number(sample.cpuMs) > Number(before.cpuMs);
+  const cpuMs = isIdling ? undefined : sample.cpuMs;
+  const after = present({
+    ...before,
+    runMs: approach(before.runMs, sample.runMs, stepOf(runSamples, Number(before.runMs) * STEP)),
+    cpuMs: approach(before.cpuMs, cpuMs, stepOf(cpuSamples, Number(before.cpuMs) * STEP)),
+    // A share moves by points, since a relative step could never leave zero.
+    share: approach(before.share, sample.share, stepOf(runSamples, STEP)),
+    runSamples: countOf(runSamples, sample.runMs),
+    cpuSamples: countOf(cpuSamples, sample.cpuMs),
+    version,
+  });
+  const keys = ["runMs", "cpuMs", "share", "runSamples", "cpuSamples", "version"] as const;
+  return keys.every((key) => after[key] === before[key]) ? before : { ...after, time };
+}
+
+function countOf(samples: number, sample: number | undefined): number {
+  return sample === undefined ? samples : Math.min(samples + 1, FIRST_SAMPLES);
 }
 
 function approach(
   kept: string | undefined,
   sample: number | undefined,
-  step: number,
+  stepMax: number,
 ): string | undefined {
   if (sample === undefined) return kept;
-  if (kept === undefined) return fourDigits(sample);
+  if (kept === undefined || stepMax === Infinity) return fourDigits(sample);
   const gap = sample - Number(kept);
-  return Math.abs(gap) <= step ? kept : fourDigits(Number(kept) + Math.sign(gap) * step);
+  if (Math.abs(gap) <= Number(kept) * DEAD_BAND) return kept;
+  const step = Math.min(stepMax, Math.abs(gap));
+  return fourDigits(Number(kept) + Math.sign(gap) * step);
 }
 
 function fourDigits(value: number): string {

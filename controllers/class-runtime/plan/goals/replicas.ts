@@ -299,7 +299,7 @@ function isNearLatencyGoal({ latencyMs: goalMs }: Goals, { latencyMs }: CallFigu
  * Updates the pending step. A wish in the same direction keeps its start time. When scaling down,
  * the highest count wanted during the stabilization time is kept, as the safest one.
  */
-function renewWish(
+export function renewWish(
   wish: Mark | undefined,
   wanted: number,
   direction: "Up" | "Down",

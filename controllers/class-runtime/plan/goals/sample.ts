@@ -16,8 +16,8 @@ export interface Round {
   /** The CPU usage of the ready pods; undefined while it includes the start of one. */
   readonly cpuMillicores: number | undefined;
   readonly readyPods: number;
-  /** The CPU limit of one pod; Infinity without one. */
-  readonly limitMillicores: number;
+  /** The CPU that one pod can use. */
+  readonly millicores: number;
   /** The calls that can run at once, as far as the spec tells. */
   readonly slots: number;
 }
@@ -26,6 +26,8 @@ export interface Round {
 const BUSY_MILLICORES = 50;
 /** A small pod is nearly full at that usage, so a tenth of its limit counts, down to this. */
 const BUSY_MILLICORES_MIN = 20;
+/** Below this share of their CPU, the idling of several pods may outweigh their calls. */
+const LOADED_SHARE = 0.35;
 const FAILED_SHARE_MAX = 0.05;
 /** An object has a queue from this many calls in flight. */
 const QUEUE_MIN = 5;
@@ -44,21 +46,22 @@ export function runRpsOf(seen: CallFigures = {}): number {
 
 /** The sample of a round. Its costs begin with 20 calls in five minutes. */
 export function sampleOf(round: Round): CostSample {
-  const { figures, bindings, cpuMillicores = 0, readyPods, slots } = round;
+  const { figures, bindings, cpuMillicores = 0, readyPods, millicores, slots } = round;
   const seen = callsOf(figures, bindings);
   const rps = runRpsOf(seen);
-  const all = sumCalls([...figures.calls].flatMap(([name, calls]) => (name === "" ? [] : calls)));
-  const isSound =
-    runsOf(figures, bindings, "long").ok >= CALLS_MIN &&
-    failedShareOf(runsOf(figures, bindings, "latest")) <= FAILED_SHARE_MAX;
+  const allRps = servedRpsOf(sumCalls([...figures.calls.values()]));
+  const hasRuns = runsOf(figures, bindings, "long").ok >= CALLS_MIN;
+  const hasShare = allRps * 60 >= CALLS_MIN || (hasRuns && allRps > 0);
+  const isSound = hasRuns && failedShareOf(runsOf(figures, bindings, "latest")) <= FAILED_SHARE_MAX;
   const runMs = isSound ? runMsOf(figures, bindings) : undefined;
-  const busy = Math.min(BUSY_MILLICORES, Math.max(BUSY_MILLICORES_MIN, round.limitMillicores / 10));
+  const busy = Math.min(BUSY_MILLICORES, Math.max(BUSY_MILLICORES_MIN, millicores / 10));
   const isBusy = readyPods > 0 && cpuMillicores >= readyPods * busy;
   return {
     atMs: figures.atMs,
     runMs: runMs !== undefined && (rps * runMs) / 1_000 <= slots ? runMs : undefined,
     cpuMs: isSound && isBusy && rps > 0 ? cpuMillicores / rps : undefined,
-    share: servedRpsOf(all) * 60 < CALLS_MIN ? undefined : servedRpsOf(seen) / servedRpsOf(all),
+    share: hasShare ? servedRpsOf(seen) / allRps : undefined,
+    isCpuBound: readyPods > 1 && cpuMillicores < readyPods * millicores * LOADED_SHARE,
   };
 }
 

@@ -3,8 +3,13 @@
 
 import type { Pod } from "kubernetes-types/core/v1.js";
 
-import { REASONS } from "#api/meta/index.ts";
-import type { FunctionBinding, NfrEstimate } from "#api/oaas/v1alpha1/index.ts";
+import { utf8Encode } from "#api/base/index.ts";
+import { REASONS, sha256Hex } from "#api/meta/index.ts";
+import type {
+  FunctionBinding,
+  FunctionRequirements,
+  NfrEstimate,
+} from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection, functionScale } from "#api/oaas/v1alpha1/index.ts";
 import { counted, podTrouble, present } from "#controllers/objects/index.ts";
 
@@ -18,7 +23,7 @@ import type { PodModel, Stage } from "./capacity.ts";
 import { learn } from "./estimate.ts";
 import { lagOf, type CallFigures, type ClassFigures, type PodFigures } from "./figures.ts";
 import { formatFigure } from "./judge.ts";
-import { readMemory } from "./memory.ts";
+import { formatTime, readMemory } from "./memory.ts";
 import { STARTING_MS_MAX, type PodState } from "./replicas.ts";
 import { requestOf } from "./requests.ts";
 import { runRpsOf, sampleOf, turnMsOf } from "./sample.ts";
@@ -52,10 +57,11 @@ export interface Sizing {
   readonly limits: readonly string[];
   /** Limits that hold calls or pods back right now. */
   readonly obstacles: readonly string[];
-  /** The pods that run without load. */
-  readonly minimum: number;
+  /** The ready pods, or the planned ones while some are being replaced. */
+  readonly pods: number;
+  /** Identifies the version and the settings for which a proof holds. */
   readonly version: string;
-  /** True if the rates of the last minute are those of the present pods. */
+  /** True if the rates of the last minute are those of the present pods and settings. */
   readonly isSettled: boolean;
 }
 
@@ -70,7 +76,7 @@ export function sizeFunction(
   fn: FunctionPlan,
   input: SizingInput,
 ): Sizing | undefined {
-  const { spec, status, metadata } = observed.runtime;
+  const { spec, status } = observed.runtime;
   const { name } = fn.spec;
   const ownRps = fn.spec.requirements?.throughputRps ?? 0;
   const classRps = spec.requirements?.throughputRps ?? 0;
@@ -90,33 +96,72 @@ export function sizeFunction(
     shared
       .filter(({ stage, rps }) => stage === kind && rps < goalRps)
       .map(({ rps, message }) => `${message}: ${formatFigure(rps)} calls/s, ${goalOf(goalRps)}`);
-  const deployment = observed.deployments.get(
-    functionChildName(observed.runtime, "Deployment", name),
-  );
+  const { setup, ...proof } = setupOf(observed, fn, input, { estimate, minimum });
   return {
     goalRps,
     ownRps,
-    estimate: present({ ...estimate, pods }),
+    estimate: present({ ...estimate, ...setup, pods }),
     concurrency: model.concurrency,
     stages: [...podStages(model, minimum, trial === undefined ? limit : undefined), ...shared],
     need: pods === undefined ? undefined : { wanted: pods, why: whyOf(model, pods, goalRps) },
     limits: [...boundOf(observed, fn, input.max, { model, goalRps }), ...tooLow("MaxConcurrency")],
     obstacles: [...tooLow("Object"), ...unscheduled(input, pods ?? minimum)],
-    minimum,
-    version: String(deployment === undefined ? metadata.generation : revisionOf(deployment)),
-    isSettled: isSettled(input),
+    ...proof,
   };
 }
 
+/** What a proof depends on, and since when it has been as it is. */
+function setupOf(
+  observed: ObservedRuntime,
+  fn: FunctionPlan,
+  input: SizingInput,
+  { estimate, minimum }: { readonly estimate: NfrEstimate; readonly minimum: number },
+) {
+  const version = fingerprint([
+    versionOf(observed, fn),
+    fn.maxConcurrency,
+    functionScale(fn.spec).concurrency,
+    otherGoalsOf(fn.spec.requirements),
+    otherGoalsOf(observed.runtime.spec.requirements),
+  ]);
+  const pods = Math.max(minimum, readyCount(input));
+  const setup = `${version}/${pods}`;
+  const kept = estimate.setup === setup ? Date.parse(estimate.setupTime ?? "") : NaN;
+  const sinceMs = kept <= input.nowMs ? kept : input.nowMs;
+  return {
+    setup: { setup, setupTime: formatTime(sinceMs) },
+    pods,
+    version,
+    isSettled: isSettled(input, sinceMs),
+  };
+}
+
+/** A short digest of these values. */
+export function fingerprint(values: readonly unknown[]): string {
+  return sha256Hex(utf8Encode(JSON.stringify(values))).slice(0, 16);
+}
+
+/** The goals within which a throughput goal must be served. */
+export function otherGoalsOf(asked: FunctionRequirements | undefined): readonly unknown[] {
+  return [asked?.latencyMs, asked?.availability, asked?.backgroundDelayMs];
+}
+
+function versionOf({ runtime, deployments }: ObservedRuntime, fn: FunctionPlan): string {
+  const deployment = deployments.get(functionChildName(runtime, "Deployment", fn.spec.name));
+  return String(deployment === undefined ? runtime.metadata.generation : revisionOf(deployment));
+}
+
 function estimateOf(
-  { runtime }: ObservedRuntime,
+  observed: ObservedRuntime,
   fn: FunctionPlan,
   input: SizingInput,
   callers: number | undefined,
 ): NfrEstimate {
   const { name } = fn.spec;
   const { figures, bindings, state } = input;
-  const before = runtime.status?.nfr?.estimates?.find((one) => one.name === name) ?? { name };
+  const before = observed.runtime.status?.nfr?.estimates?.find((one) => one.name === name) ?? {
+    name,
+  };
   // During a rollout the calls may be those of a version that is then rolled back.
   if (figures === undefined || state?.kind === "Frozen") return before;
   const readyPods = readyCount(input);
@@ -126,13 +171,15 @@ function estimateOf(
     fn.maxConcurrency === 0 ? Infinity : fn.maxConcurrency * (callers ?? Infinity),
   );
   const cpuMillicores = isSettled(input) ? input.usage.cpuMillicores : undefined;
-  const limitMillicores = requestOf(fn, "cpu").limit;
-  const round = { figures, bindings, cpuMillicores, readyPods, limitMillicores, slots };
-  return learn(before, sampleOf(round));
+  const { millicores } = modelOf(fn, before);
+  const round = { figures, bindings, cpuMillicores, readyPods, millicores, slots };
+  return learn(before, sampleOf(round), versionOf(observed, fn));
 }
 
 function modelOf(fn: FunctionPlan, { runMs, cpuMs }: NfrEstimate): PodModel {
-  const { request, limit } = requestOf(fn, "cpu");
+  const { request, limit: written } = requestOf(fn, "cpu");
+  // Kubernetes reads a limit of zero as none.
+  const limit = written === 0 ? Infinity : written;
   const isOneCore = limit === Infinity || fn.spec.provision?.code !== undefined;
   return {
     runMs: runMs === undefined ? undefined : Number(runMs),
@@ -213,7 +260,8 @@ function readyCount({ pods }: SizingInput): number {
   return pods.filter((pod) => readySinceMs(pod) !== undefined).length;
 }
 
-function isSettled({ state, figures }: SizingInput): boolean {
-  if (figures === undefined || state === undefined) return figures !== undefined;
-  return state.kind === "Steady" && figures.atMs - state.sinceMs >= RATE_WINDOW_MS + lagOf(figures);
+function isSettled({ state, figures }: SizingInput, changedMs = -Infinity): boolean {
+  if (figures === undefined || (state !== undefined && state.kind !== "Steady")) return false;
+  const sinceMs = Math.max(changedMs, state?.sinceMs ?? -Infinity);
+  return figures.atMs - sinceMs >= RATE_WINDOW_MS + lagOf(figures);
 }

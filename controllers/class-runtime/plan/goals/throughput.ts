@@ -2,8 +2,6 @@
 // version has served it for a minute within the other goals. The class's goal counts all its calls,
 // and a function's own goal only those of the function.
 
-import { utf8Encode } from "#api/base/index.ts";
-import { sha256Hex } from "#api/meta/index.ts";
 import type { ClassRuntimeSpec, NfrCapacity } from "#api/oaas/v1alpha1/index.ts";
 import type { NfrEstimate, NfrProof } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
@@ -17,6 +15,7 @@ import type { Measurement } from "./measurement.ts";
 import { decimal } from "./memory.ts";
 import { DATA_NAME } from "./raised.ts";
 import { servedRpsOf } from "./sample.ts";
+import { fingerprint, otherGoalsOf } from "./sizing.ts";
 
 /** The state of the throughput goals. Each text is a part of the message of NfrMet. */
 export interface Throughput {
@@ -74,7 +73,7 @@ export function judgeThroughput(observed: ObservedRuntime, evaluation: Evaluatio
   const isClassProven = classRps <= 0 || served !== undefined;
   return {
     capacity: capacityOf(stages),
-    estimates: functions.map((fn) => fn.estimate).filter((one) => Object.keys(one).length > 1),
+    estimates: functions.map((fn) => fn.estimate),
     served,
     proven: goals.filter((goal) => goal.served !== undefined).map(describe),
     unproven: goals.filter((goal) => goal.served === undefined).map(describe),
@@ -112,7 +111,7 @@ function proveFunction(measured: Measurement) {
   const { name, sizing, seen } = measured;
   if (sizing === undefined) return undefined;
   const rates = { goalRps: sizing.ownRps, seenRps: servedRpsOf(seen) };
-  const now = { pods: sizing.minimum, version: sizing.version };
+  const now = { pods: sizing.pods, version: sizing.version };
   const served = prove(sizing.estimate.served, now, rates, isSound(measured));
   const stages = sizing.stages.map((stage) => ({ ...stage, name, goalRps: sizing.goalRps }));
   const goal: Goal = { ...rates, prefix: `${name}: `, served, stages };
@@ -127,8 +126,8 @@ function proveClass(
 ): NfrProof | undefined {
   const versions = functions.map(({ name, sizing }) => `${name} ${sizing?.version}`).join();
   const now = {
-    pods: functions.reduce((sum, { sizing }) => sum + (sizing?.minimum ?? 0), data?.readyPods ?? 0),
-    version: sha256Hex(utf8Encode(versions)).slice(0, 16),
+    pods: functions.reduce((sum, { sizing }) => sum + (sizing?.pods ?? 0), data?.readyPods ?? 0),
+    version: fingerprint([versions, otherGoalsOf(runtime.spec.requirements)]),
   };
   const called = [...functions, ...(data ? [data] : [])].filter(
     ({ seen }) => servedRpsOf(seen) + (seen?.failedRps ?? 0) > 0,
