@@ -91,6 +91,8 @@ export const ANNOTATIONS = {
   abandonRawstor: "rawstor.io/abandon",
   /** On an identity record and its volumes: which objects may erase the data, as JSON. */
   stamps: "oaas.io/stamps",
+  /** On a stamped volume: the partitions of its data. Older operators refuse it in a stamp. */
+  partitions: "oaas.io/partitions",
   /** On a volume of a data pod: its reclaim policy before the operator set Retain. */
   originalReclaimPolicy: "oaas.io/original-reclaim-policy",
   /** "true" on the claim of a data pod: moves that pod to a less crowded node or zone. */

@@ -22,11 +22,14 @@ import { observeTraces, type DataTraces } from "./traces.ts";
 export interface ErasurePort {
   /** `reader` must know ClassRuntimes and OdgmCollections. */
   observe(namespace: string, rootUid: string, reader: Reader): Promise<readonly StampedData[]>;
-  /** Finds the data that these ClassRuntimes have or would inherit, under any root's stamp. */
+  /**
+   * Finds the data that these ClassRuntimes have or would inherit, under any root's stamp. `reader`
+   * must know PersistentVolumes.
+   */
   traces(
     namespace: string,
     runtimes: readonly string[],
-    signal: AbortSignal,
+    reader: Pick<Reader, "list" | "signal">,
   ): Promise<ReadonlyMap<string, DataTraces>>;
   /** Makes the writes in order. If an object has changed, returns false and skips the rest. */
   write(writes: readonly DataWrite[], signal: AbortSignal): Promise<boolean>;
@@ -105,9 +108,9 @@ export class KubeErasurePort implements ErasurePort {
   traces(
     namespace: string,
     runtimes: readonly string[],
-    signal: AbortSignal,
+    reader: Pick<Reader, "list" | "signal">,
   ): Promise<ReadonlyMap<string, DataTraces>> {
-    return observeTraces(this.#client, namespace, runtimes, signal);
+    return observeTraces(this.#client, namespace, runtimes, reader);
   }
 
   async write(writes: readonly DataWrite[], signal: AbortSignal): Promise<boolean> {

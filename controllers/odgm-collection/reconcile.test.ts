@@ -535,6 +535,17 @@ describe("the end", () => {
       server.readAll(KINDS.PersistentVolume).map(({ spec }) => spec?.persistentVolumeReclaimPolicy),
     );
 
+  it("leaves the committed partitions on the volumes, not those of a refused spec", async () => {
+    for (const partitions of [4, 2]) {
+      apply({ partitions });
+      await settled();
+      const counts = server
+        .readAll(KINDS.PersistentVolume)
+        .map(({ metadata }) => metadata.annotations?.["oaas.io/partitions"]);
+      expect(new Set(counts)).toEqual(new Set(["4"]));
+    }
+  });
+
   it("under Retain keeps record and volumes, and the data is found again", async () => {
     apply({ deletionPolicy: "Retain" });
     await settled();

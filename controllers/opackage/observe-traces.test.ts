@@ -1,11 +1,12 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { KindId } from "#api/meta/index.ts";
+import { ANNOTATIONS, type KindId } from "#api/meta/index.ts";
 import { CLASS_RUNTIME, collectionNameOf, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
 import type { Environment, OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 import { KubeErasurePort } from "#controllers/erasure/port.ts";
-import { KINDS, Manager, type KubeObject } from "#controllers/runtime/index.ts";
+import { withStamps } from "#controllers/objects/index.ts";
+import { KINDS, Manager, type KubeObject, type Reader } from "#controllers/runtime/index.ts";
 import { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 import { fakeWorld } from "#controllers/runtime/testing/fake-clock.ts";
 import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
@@ -35,6 +36,15 @@ const volumesOf = (owner: string): readonly Stored[] =>
     return [KINDS.PersistentVolume, { metadata: { name: `pv-${i}` }, spec: { claimRef } }];
   });
 
+/** A volume that tells the partitions of the data with this identity. */
+function noted(ordinal: number, partitions: string, identity = "a"): Stored {
+  const annotations = { [ANNOTATIONS.partitions]: partitions };
+  const stamped = withStamps({ annotations }, [{ class: "shop.Cart", identity }]);
+  const claimRef = { namespace, name: `data-${statefulSet}-${ordinal}` };
+  const metadata = { name: `pv-${identity}-${ordinal}`, ...stamped };
+  return [KINDS.PersistentVolume, { metadata, spec: { claimRef } }];
+}
+
 const record: Stored = [
   KINDS.ConfigMap,
   {
@@ -55,11 +65,15 @@ function runtimeOf(uid: string, partitions: number, replicas: number): Stored {
   return [CLASS_RUNTIME, { metadata, spec: { class: "shop.Cart", collection: shape } }];
 }
 
-/** The partitions and replicas that are planned on three nodes while the caches are empty. */
-async function shapeOver(stored: readonly Stored[], more: Partial<OPackageDeployment> = {}) {
+/** The partitions and replicas that are planned on three nodes while only volumes are cached. */
+async function shapeOver(
+  stored: readonly Stored[],
+  more: Partial<OPackageDeployment> = {},
+  suspend = false,
+) {
   const { clock } = fakeWorld();
   const cluster = new FakeApiServer({ clock, kinds: [CLASS_RUNTIME, ODGM_COLLECTION] });
-  for (const [kind, body] of stored) {
+  for (const [kind, body] of stored.filter(([one]) => one !== KINDS.PersistentVolume)) {
     const apiVersion = kind.group === "" ? kind.version : `${kind.group}/${kind.version}`;
     cluster.userApply(kind, { apiVersion, kind: kind.kind, ...body } as KubeObject);
   }
@@ -78,6 +92,7 @@ async function shapeOver(stored: readonly Stored[], more: Partial<OPackageDeploy
       kind: "OPackage",
       metadata: { namespace, name: "shop", uid: "ours" },
       spec: {
+        suspend,
         classes: [{ name: "Cart", code: { source: "export default class {}" } }],
         deployments: [{ name: "cart", class: "Cart", requirements, ...more }],
       },
@@ -87,7 +102,9 @@ async function shapeOver(stored: readonly Stored[], more: Partial<OPackageDeploy
     runtimes: [],
   };
   const { signal } = new AbortController();
-  const traced = await withTraces(observed, new KubeErasurePort(client), signal);
+  const list = ((kind: KindId) =>
+    stored.flatMap(([one, body]) => (one === kind ? [body] : []))) as Reader["list"];
+  const traced = await withTraces(observed, new KubeErasurePort(client), { list, signal });
   const data = plan(traced).deployments[0]?.data;
   return [data?.partitions, data?.replicas];
 }
@@ -100,12 +117,22 @@ describe("a deployment without a runtime in the cache", () => {
     ["only claims", claims, [1, 5]],
     ["only volumes", volumesOf(namespace), [1, 5]],
     ["claims and their volumes", [...claims, ...volumesOf(namespace)], [1, 5]],
+    ["a volume of planned partitions", [noted(0, "8")], [8, 3]],
+    ["a volume of fewer partitions, which are not split", [noted(0, "2")], [2, 3]],
+    ["a volume of raised partitions, whose replicas are unknown", [noted(0, "16")], [1, 3]],
+    ["a volume that left before a split", [noted(0, "8"), noted(1, "4")], [8, 3]],
+    ["the volumes of two identities", [noted(0, "8"), noted(0, "2", "b")], [2, 3]],
+    ["a volume with a damaged count", [noted(0, "2.5")], [1, 3]],
     ["only a collection", [collection], [1, 5]],
     ["the runtime of a deleted package", [runtimeOf("former", 1, 5)], [1, 5]],
     ["its own runtime of an older release", [runtimeOf("ours", 1, 9)], [1, 9]],
     ["the runtime that it has just created", [runtimeOf("ours", 8, 3)], [8, 3]],
   ])("is planned over %s", async (_name, stored, want) => {
     expect(await shapeOver(stored)).toEqual(want);
+  });
+
+  it("is not looked for while the package is suspended", async () => {
+    expect(await shapeOver([], {}, true)).toEqual([1, 9]);
   });
 
   it("does not count as new in a grid, whose pods may hold its data", async () => {

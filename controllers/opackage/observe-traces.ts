@@ -2,6 +2,7 @@
 // planned at the rate of methods and with fewer replicas than its goal asks for.
 import { LABELS } from "#api/meta/index.ts";
 import type { ErasurePort } from "#controllers/erasure/port.ts";
+import type { Reader } from "#controllers/runtime/index.ts";
 
 import { plan } from "./plan.ts";
 import { runtimesOf } from "./plan/deployments.ts";
@@ -14,7 +15,7 @@ import type { ObservedPackage } from "./plan/observed.ts";
 export async function withTraces(
   observed: ObservedPackage,
   port: ErasurePort,
-  signal: AbortSignal,
+  reader: Pick<Reader, "list" | "signal">,
 ): Promise<ObservedPackage> {
   const { metadata, spec } = observed.package;
   const starting = (spec.deployments ?? [])
@@ -24,12 +25,15 @@ export async function withTraces(
     .filter(({ name, grid }) => grid === undefined && runtimesOf(observed, name).length === 0)
     .map(({ name }) => name);
   if (starting.length === 0 || metadata.deletionTimestamp !== undefined) return observed;
-  const names = plan(observed)
-    .deployments.filter(({ deployment, group }) => starting.includes(deployment.name) && !group)
+  const { deployments, missing } = plan(observed);
+  // A refused package is not skipped, because the traces may be what makes it valid.
+  if (spec.suspend === true || missing.length > 0) return observed;
+  const names = deployments
+    .filter(({ deployment, group }) => starting.includes(deployment.name) && !group)
     .flatMap(({ runtimes }) => runtimes.filter(({ place }) => !place.remote))
     .map(({ name }) => name);
   if (names.length === 0) return observed;
-  const traces = [...(await port.traces(metadata.namespace ?? "", names, signal))];
+  const traces = [...(await port.traces(metadata.namespace ?? "", names, reader))];
   const uncached = traces
     .filter(([name]) => !observed.runtimes.some((one) => one.metadata.name === name))
     .flatMap(([, { runtime }]) => runtime ?? [])
@@ -37,6 +41,6 @@ export async function withTraces(
   return {
     ...observed,
     runtimes: [...observed.runtimes, ...uncached],
-    retainedReplicas: new Map(traces.map(([name, { replicasMax }]) => [name, replicasMax])),
+    retained: new Map(traces),
   };
 }

@@ -80,6 +80,7 @@ export function opackageController(sites: SiteSettings): AnyController {
       watch({ kind: RUNTIMES, wakes: declaringPackages }),
       // An erasure waits until the cache of the collections' controller has lost them.
       watch({ kind: COLLECTIONS }),
+      watch({ kind: KINDS.PersistentVolume }),
       ...(isLocalOnly ? [] : SOURCE_WATCHES),
     ],
     indexes: [
@@ -97,7 +98,7 @@ export function opackageController(sites: SiteSettings): AnyController {
       const found = observe(key, reader);
       if (found === undefined) return undefined;
       const placed = await withAnchor(withSites(found, reader, port), reader, port);
-      const traced = await withTraces(placed, sites.erasure ?? KEEPS_ALL_DATA, reader.signal);
+      const traced = await withTraces(placed, sites.erasure ?? KEEPS_ALL_DATA, reader);
       return withData(traced, reader, port);
     },
     plan(observed) {

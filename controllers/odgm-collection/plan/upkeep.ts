@@ -21,6 +21,7 @@ import type { ObservedShared } from "./grid/observed.ts";
 import { classStamps } from "./grid/stamps.ts";
 import { gridSeen } from "./grid/view.ts";
 import { identityRefusal, presentRecord } from "./lost-identity.ts";
+import { metaSeen } from "./meta.ts";
 import { withMove } from "./move.ts";
 import { isEvacuated } from "./nodes.ts";
 import type { MemberSeen, ObservedStores } from "./observed.ts";
@@ -66,6 +67,7 @@ function volumeWrites(
 ): readonly DataWrite[] {
   const view = withMove(observed);
   const record = presentRecord(view);
+  const partitions = metaSeen(view, record).committed?.partitions.length;
   const unmarked = stamps?.map(({ isMarked: _onlyOnTheRecord, ...stamp }) => stamp);
   return view.claims.flatMap((claim) => {
     const volume = volumes.find(({ metadata }) => metadata?.name === claim.volume?.name);
@@ -74,8 +76,22 @@ function volumeWrites(
     const isLeft = record !== undefined && isEvacuated(view, record, claim);
     if (isLeft) return releaseWrites(volume);
     const isOurs = holdsOurStore(volume, view.members.get(claim.ordinal), stamps?.[0]?.identity);
-    return retainVolume(volume, isOurs ? unmarked : undefined);
+    const own = isOurs ? unmarked : undefined;
+    const retained = retainVolume(volume, own);
+    return retained.length > 0 || own === undefined ? retained : countWrites(volume, partitions);
   });
+}
+
+/** Notes the committed partitions, which a package needs when only the volumes are left. */
+function countWrites(
+  volume: PersistentVolume,
+  partitions: number | undefined,
+): readonly DataWrite[] {
+  const { labels = {}, annotations = {} } = volume.metadata ?? {};
+  const count = String(partitions);
+  if (partitions === undefined || annotations[ANNOTATIONS.partitions] === count) return [];
+  const noted = { labels, annotations: { ...annotations, [ANNOTATIONS.partitions]: count } };
+  return [{ isIndependent: true, ...patchWrite(volume, metadataValues(noted)) }];
 }
 
 /** A restored volume may hold other data, whose stamps must stay. A reused one has been wiped. */

@@ -364,6 +364,20 @@ describe("an availability that the nodes cannot give", () => {
     expect(planned.outOfReach).toBeDefined();
   });
 
+  it.each<[Given, string]>([
+    [{ deployment: { replicas: 1 } }, "set by replicas"],
+    [{ deployment: { shardType: "Basic" } }, "the limit of shardType Basic"],
+    [{ memory: { shardType: "Basic" } }, "the limit of shardType Basic"],
+    [{ deployment: { constraints: { maxReplicas: 1 } } }, "limited by constraints.maxReplicas"],
+  ])("names the field that is the limit in %j", (given, limit) => {
+    const reach = (availability: string) =>
+      planData(
+        input({ ...given, deployment: { ...given.deployment, requirements: { availability } } }),
+      ).outOfReach;
+    expect(reach("0.999")).toBe(`availability 0.999 is more than the 0.99 of 1 replica, ${limit}`);
+    expect(reach("0.99")).toBeUndefined();
+  });
+
   const sites = { availabilities: [0.9, 0.9], complete: 0, planned: 0 };
 
   it.each<[string, Partial<DataInput>, string | undefined]>([

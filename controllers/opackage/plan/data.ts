@@ -68,6 +68,8 @@ export interface DataInput {
    * to be new, and undefined if that could not be checked.
    */
   readonly retainedReplicas?: number | undefined;
+  /** Without `memory`: the partitions of retained data, if its volumes tell them. */
+  readonly retainedPartitions?: number | undefined;
   /** True if the class has methods that run on its objects. */
   readonly hasMethods?: boolean;
   /** True if callers choose the partition of each object. */
@@ -99,7 +101,7 @@ export interface DataPlan {
   readonly running: { readonly partitions: number; readonly replicas: number };
   /** Probability that a majority of the replicas in `running` is up, once they all exist. */
   readonly availability: number;
-  /** Why no number of replicas reaches the availability goal on these nodes or sites, if so. */
+  /** The nodes, sites or field that keep the availability below its goal, if any. */
   readonly outOfReach: string | undefined;
   readonly why: readonly string[];
   /** The entry of `why` that explains `shardType`. */
@@ -142,7 +144,15 @@ export function planData(input: DataInput): DataPlan {
     freshShardType: shardTypeOf(fresh, wantedReplicas(fresh)).value,
     running: { partitions: running.partitions.value, replicas: running.replicas.value },
     availability,
-    outOfReach: target === undefined ? undefined : outOfReach(input, target, availability),
+    outOfReach:
+      target === undefined
+        ? undefined
+        : outOfReach(
+            input,
+            target,
+            availability,
+            limitOf(input, running.replicas.value, shard.value),
+          ),
     why: [running.partitions.why, running.replicas.why, shard.why, ...missed],
     whyShardType: shard.why,
     problems: problemsOf(input, asked.value, shard),
@@ -168,7 +178,22 @@ function onNodes(input: DataInput, wanted: Decision<number>): Decision<number> {
   return { ...wanted, value, why: `replicas ${value}: ${cause}, although ${wanted.why}` };
 }
 
-function outOfReach(input: DataInput, target: number, planned: number): string | undefined {
+/** Names the field that allows no more than these replicas, if there is one. */
+function limitOf({ deployment }: DataInput, replicas: number, type: ShardType): string | undefined {
+  const limit = deployment.constraints?.maxReplicas;
+  const count = counted(replicas, "replica");
+  if (deployment.replicas !== undefined) return `${count}, set by replicas`;
+  if (limit !== undefined && replicas >= usefulReplicas(limit))
+    return `${count}, limited by constraints.maxReplicas`;
+  return type === "Basic" ? `${count}, the limit of shardType Basic` : undefined;
+}
+
+function outOfReach(
+  input: DataInput,
+  target: number,
+  planned: number,
+  limit: string | undefined,
+): string | undefined {
   const { nodes, sites, observedAvailability, deployment } = input;
   const siteCount = sites?.availabilities.length ?? 0;
   const miss = (places: string, best: number): string | undefined =>
@@ -182,7 +207,8 @@ function outOfReach(input: DataInput, target: number, planned: number): string |
   const best = Math.max(one, quorumAvailability(Array.from({ length }, () => one)));
   const isNodes = nodes !== undefined && nodes < DATA_REPLICAS_MAX;
   const places = isNodes ? counted(nodes, "node") : `${DATA_REPLICAS_MAX} replicas, the maximum,`;
-  return miss(`${places} at ${availabilityText(one)} per node`, best);
+  const byNodes = miss(`${places} at ${availabilityText(one)} per node`, best);
+  return byNodes ?? (limit === undefined ? undefined : miss(limit, planned));
 }
 
 /** Keeps the replica count until new sites join, or the existing sites would start the new pods. */
@@ -384,8 +410,12 @@ function partitionsOf(input: DataInput): Decision<number> {
     return decide(there, `the current count; ${advice}`);
   }
   const planned = isFreeToSplit(input) ? needed : nextPowerOfTwo(asked / PARTITION_RPS);
-  const value = Math.max(there, Math.min(planned, PLANNED_PARTITIONS_MAX));
+  // More than `needed` stay refused: goals may have raised them, and the replicas with them.
+  const { retainedPartitions = 0 } = memory === undefined ? input : {};
+  const kept = retainedPartitions <= needed ? retainedPartitions : 0;
+  const value = Math.max(there, kept, Math.min(planned, PLANNED_PARTITIONS_MAX));
   if (value === needed) return decide(value, rate);
+  if (value === kept) return decide(value, `those of the retained data; ${advice}`);
   if (value < planned) return decide(value, `the most that is planned; ${advice}`);
   return decide(value, `enough for plain reads and writes; ${advice}`);
 }

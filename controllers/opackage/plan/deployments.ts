@@ -339,6 +339,7 @@ function dataOf(
   const home = active[0];
   const runtime = home?.existing ?? runtimesOf(observed, deployment.name)[0];
   const group = sites.group?.spec;
+  const retained = home && observed.retained?.get(home.name);
   return planData({
     deployment,
     path,
@@ -347,7 +348,8 @@ function dataOf(
     availability: Math.min(1, ...active.map(({ place }) => place.availability)),
     observedAvailability: home?.place.observedAvailability,
     nodes: home?.place.nodes,
-    retainedReplicas: home && observed.retainedReplicas?.get(home.name),
+    retainedReplicas: retained?.replicasMax,
+    retainedPartitions: retained?.partitions,
     hasMethods: hasCode || functions.some(({ stateless }) => stateless !== true),
     isExplicit: partitioning === "Explicit",
     memory: group === undefined ? runtime?.spec.collection : effectiveOdgmGroup(group),

@@ -43,10 +43,13 @@ export interface ObservedPackage {
   /** Its data in this cluster. Read only on deletion, or if a deployment under Delete has left. */
   readonly stamped?: readonly StampedData[];
   /**
-   * By name of a runtime that is about to be created: the most replicas that its retained data can
-   * have, and 0 if there is none. Read only for a single site in this cluster, outside of a grid.
+   * By name of a runtime that is about to be created: the traces of its retained data.
+   * Read only for a single site in this cluster, outside of a grid.
    */
-  readonly retainedReplicas?: ReadonlyMap<string, number>;
+  readonly retained?: ReadonlyMap<
+    string,
+    { readonly replicasMax: number; readonly partitions?: number | undefined }
+  >;
 }
 
 /** The package's namespace in another cluster. With a problem, the lists are empty. */

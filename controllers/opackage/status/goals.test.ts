@@ -124,6 +124,8 @@ describe("NfrMet of a package", () => {
     ["Unproven", "OutOfReach", ["Warning OutOfReach"]],
     ["NotMet", "NotMet", []],
     ["NotMet", "Met", ["Normal Met"]],
+    ["OutOfReach", "Unproven", ["Normal Unproven"]],
+    ["NotMet", "NoData", []],
     ["Unproven", "Met", []],
     ["Met", "Unproven", []],
   ])("has Events from %s to %s", (stored, now, want) => {

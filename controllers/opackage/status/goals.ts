@@ -1,5 +1,5 @@
 // The condition NfrMet of a package, which is the worst of its runtimes in all sites, and the
-// Events about it. The package adds one verdict of its own: an availability beyond its nodes.
+// Events about it. The package adds one verdict of its own: an availability beyond its limits.
 import { cutText } from "#api/base/index.ts";
 import { conditions as types, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import { effectiveEnforcement, type FunctionRequirements } from "#api/oaas/v1alpha1/index.ts";
@@ -49,7 +49,8 @@ function eventsOf(
 ): readonly PackageEvent[] {
   if (status === "False" && stored?.reason !== reason)
     return [{ type: "Warning", reason, message }];
-  const hasRecovered = status === "True" && stored?.status === "False";
+  const isWell = status === "True" || reason === REASONS.Unproven;
+  const hasRecovered = isWell && stored?.status === "False";
   return hasRecovered ? [{ type: "Normal", reason, message }] : [];
 }
 

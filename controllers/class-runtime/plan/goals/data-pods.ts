@@ -12,12 +12,16 @@ import type { DataShape } from "./data.ts";
 import { isReserved } from "./reserve.ts";
 import { hasMethods } from "./throughput.ts";
 
-/** How many of the `partitions` a template spreads: not those that were planned for methods. */
+/**
+ * How many of the `partitions` a template spreads: not those that were planned for methods. Those
+ * beyond the spec come from the record of an earlier package's plan.
+ */
 export function partitionsWithPods({ metadata, spec }: ClassRuntime, partitions: number): number {
   const goalRps = spec.requirements?.throughputRps ?? 0;
   const isPlanned = metadata.annotations?.[ANNOTATIONS.plannedPartitions] === "true";
-  if (!isPlanned || goalRps <= 0 || !hasMethods(spec)) return partitions;
-  return Math.min(partitions, Math.ceil(goalRps / PARTITION_RPS));
+  const isRecorded = partitions > (spec.collection?.partitions ?? 1);
+  if (!isPlanned && !isRecorded) return partitions;
+  return Math.min(partitions, Math.max(1, Math.ceil(goalRps / PARTITION_RPS)));
 }
 
 /**
