@@ -4342,7 +4342,7 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                           name:
-                            description: The function.
+                            description: The function, or `collection` for the data.
                             type: string
                             pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                             maxLength: 128

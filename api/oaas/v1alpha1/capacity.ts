@@ -46,7 +46,7 @@ export type CapacityBasis = "Measured" | "Estimated" | "Assumed";
 
 /** The cost of the calls of a function. It outlasts times without calls or metrics. */
 export interface NfrEstimate {
-  /** The function. */
+  /** The function, or `collection` for the data. */
   readonly name: BindingName;
   /** Mean time of a call in a pod. */
   readonly runMs?: DecimalString;

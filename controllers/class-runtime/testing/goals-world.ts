@@ -8,6 +8,7 @@ import type { ClassRuntime, ClassRuntimeSpec, OdgmCollection } from "#api/oaas/v
 import type { Rendered } from "#controllers/objects/index.ts";
 
 import { plan, type ObservedRuntime } from "../plan.ts";
+import { dataPods } from "../plan/goals/class-goals.ts";
 import type { CallFigures, ClassFigures } from "../plan/goals/figures.ts";
 import { formatTime } from "../plan/goals/memory.ts";
 import { minOf } from "../plan/scale.ts";
@@ -21,6 +22,8 @@ export interface Load extends CallFigures {
   readonly runMs: number;
   /** CPU of all pods. */
   readonly cpuMillicores?: number;
+  /** CPU of the first data pod. */
+  readonly dataMillicores?: number;
   /** Share of the calls that name the object of the call before. */
   readonly sameObjectShare?: number;
 }
@@ -136,19 +139,23 @@ export class GoalsWorld {
 
   #figures(load: Load | "idle"): ClassFigures {
     if (load === "idle") return { atMs: this.nowMs, calls: new Map(), pods: new Map() };
-    const { runMs, cpuMillicores = 0, sameObjectShare = 0, ...calls } = load;
+    const { runMs, cpuMillicores = 0, dataMillicores = 0, sameObjectShare = 0, ...calls } = load;
     const { okRps, failedRps = 0 } = calls;
     const runsOf = (seconds: number) => {
       const [ok, failed] = [okRps * seconds, failedRps * seconds];
       return new Map([["", { ok, failed, seconds: ((ok + failed) * runMs) / 1_000 }]]);
     };
     const usage = { cpuMillicores: cpuMillicores / this.replicas };
+    const data = this.collection ? dataPods(this.collection, 1) : [];
     const usual = { slowRps: 0, latencyMs: runMs, inFlight: (okRps * runMs) / 1_000 };
     return {
       atMs: this.nowMs,
       calls: new Map([["work", { ...usual, ...calls }]]),
       runs: new Map([["work", { latest: runsOf(30), long: runsOf(300) }]]),
-      pods: new Map(this.#pods.map(({ metadata }) => [metadata?.name ?? "", usage])),
+      pods: new Map([
+        ...this.#pods.map(({ metadata }) => [metadata?.name ?? "", usage] as const),
+        ...data.map((name) => [name, { cpuMillicores: dataMillicores }] as const),
+      ]),
       partitions: new Map([[0, { rps: okRps, sameObjectRps: okRps * sameObjectShare }]]),
     };
   }

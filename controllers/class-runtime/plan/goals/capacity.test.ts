@@ -326,6 +326,15 @@ describe("data pods", () => {
     expect(created({ enforcement }, 9, true).collection?.spec.nodes).toBe(1);
   });
 
+  it("are rated by their CPU once that promises more than the assumed rate", () => {
+    const world = created({});
+    const data = () => world.nfr?.capacity?.stages.find(({ stage }) => stage === "Data");
+    world.run(2, { okRps: 20, runMs: 1, dataMillicores: 60 });
+    expect(data()).toMatchObject({ basis: "Assumed", throughputRps: "700" });
+    world.run(2, { okRps: 500, runMs: 1, dataMillicores: 125 }).run(4, "idle");
+    expect(data()).toMatchObject({ basis: "Estimated", throughputRps: "2800" });
+  });
+
   it("of existing data stay when reserve is set, and status says what the goal needs", () => {
     const world = created({});
     world.edit({ enforcement });

@@ -104,17 +104,24 @@ export function objectStage(runMs: number, isRaft: boolean): Stage {
     : { stage: "Object", basis: "Estimated", rps, message };
 }
 
-/** The stage of the data. `servedRps` is the most that it has served. */
+/**
+ * The stage of the data. `servedRps` is the most that it has served, and `fullRps` the rate that
+ * would fill the CPU of its busiest pod. Light load underrates that, so it only raises the stage.
+ */
 export function dataStage(
   data: { readonly partitions: number; readonly nodes: number; readonly hasMethods: boolean },
   goalRps: number,
-  servedRps: number,
+  { servedRps, fullRps }: { readonly servedRps: number; readonly fullRps: number },
 ): Stage {
   const { partitions, nodes, hasMethods } = data;
   const shape = `${counted(partitions, "partition")} on ${counted(nodes, "data pod")}`;
   const each = hasMethods ? PARTITION_METHOD_RPS : PARTITION_RPS;
   const rps = each * Math.min(partitions, nodes);
-  if (servedRps > rps) return { stage: "Data", basis: "Measured", rps: servedRps, message: shape };
+  const byCpu = fullRps * CPU_UTILIZATION;
+  if (servedRps > Math.max(rps, byCpu)) {
+    return { stage: "Data", basis: "Measured", rps: servedRps, message: shape };
+  }
+  if (byCpu > rps) return { stage: "Data", basis: "Estimated", rps: byCpu, message: shape };
   const advice = rps < goalRps ? `; the goal needs ${Math.ceil(goalRps / each)} of each` : "";
   return { stage: "Data", basis: "Assumed", rps, message: shape + advice };
 }

@@ -235,7 +235,9 @@ function measureData(
   // Gateways count late calls for functions only, so the data is judged by its p95 latency.
   const { slowRps: _slowRps, ...seen } = calls ?? {};
   const { nodes } = effectiveOdgmCollection(collection.spec);
-  const usage = figures === undefined ? {} : sumPods(dataPods(collection, nodes), figures.pods);
+  const pods = dataPods(collection, nodes);
+  const usage = figures === undefined ? {} : sumPods(pods, figures.pods);
+  const cpus = pods.map((pod) => figures?.pods.get(pod)?.cpuMillicores ?? 0);
   return {
     name: DATA_NAME,
     goals,
@@ -243,6 +245,7 @@ function measureData(
     usage,
     verdicts: calls === undefined ? [] : judgeGoals(goals, seen, nodes),
     readyPods: nodes,
+    busiestMillicores: Math.max(0, ...cpus),
     isEnforced: false,
   };
 }

@@ -14,6 +14,8 @@ export interface Measurement {
   /** The total resource usage of the `readyPods` ready pods. */
   readonly usage: PodFigures;
   readonly readyPods: number;
+  /** Of the data only: the CPU usage of its busiest pod. */
+  readonly busiestMillicores?: number;
   /** One verdict per goal, the worst first; empty without call metrics. */
   readonly verdicts: readonly Verdict[];
   /** The state of the pods; absent for the data and for functions without a Deployment. */

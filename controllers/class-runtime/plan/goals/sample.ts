@@ -23,7 +23,7 @@ export interface Round {
 }
 
 /** Below this usage of a pod, ten times that of an idle one, CPU says little about a call. */
-const BUSY_MILLICORES = 50;
+export const BUSY_MILLICORES = 50;
 /** A small pod is nearly full at that usage, so a tenth of its limit counts, down to this. */
 const BUSY_MILLICORES_MIN = 20;
 /** Below this share of their CPU, the idling of several pods may outweigh their calls. */

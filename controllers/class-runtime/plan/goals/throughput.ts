@@ -9,12 +9,14 @@ import { present } from "#controllers/objects/index.ts";
 
 import type { ObservedRuntime } from "../observed.ts";
 import { dataStage, type Stage } from "./capacity.ts";
+import { learn } from "./estimate.ts";
 import { sumCalls, type ClassFigures } from "./figures.ts";
 import { formatFigure, judgeGoals } from "./judge.ts";
 import type { Measurement } from "./measurement.ts";
 import { decimal } from "./memory.ts";
 import { DATA_NAME } from "./raised.ts";
-import { servedRpsOf } from "./sample.ts";
+import { amountOf } from "./requests.ts";
+import { BUSY_MILLICORES, servedRpsOf } from "./sample.ts";
 import { fingerprint, otherGoalsOf } from "./sizing.ts";
 
 /** The state of the throughput goals. Each text is a part of the message of NfrMet. */
@@ -55,9 +57,13 @@ export function judgeThroughput(observed: ObservedRuntime, evaluation: Evaluatio
   const seenRps = servedRpsOf(sumCalls([...(evaluation.figures?.calls.values() ?? [])]));
   const served = proveClass(observed, evaluation, { goalRps: classRps, seenRps });
   const functions = evaluation.functions.flatMap((one) => proveFunction(one) ?? []);
+  const ofData = classRps > 0 ? dataEstimate(observed, evaluation, seenRps) : undefined;
   const stages = [
     ...functions.flatMap((fn) => fn.stages),
-    ...dataStages(observed, classRps, Number(served?.throughputRps ?? 0)),
+    ...dataStages(observed, classRps, {
+      servedRps: Number(served?.throughputRps ?? 0),
+      fullRps: ofData === undefined ? 0 : dataMillicoresOf(observed) / Number(ofData.cpuMs),
+    }),
   ];
   // A function's stage limits the class in proportion to the function's share of the calls.
   const shares = new Map(functions.map(({ estimate }) => [estimate.name, estimate.share]));
@@ -73,7 +79,7 @@ export function judgeThroughput(observed: ObservedRuntime, evaluation: Evaluatio
   const isClassProven = classRps <= 0 || served !== undefined;
   return {
     capacity: capacityOf(stages),
-    estimates: functions.map((fn) => fn.estimate),
+    estimates: [...functions.map((fn) => fn.estimate), ...(ofData ? [ofData] : [])],
     served,
     proven: goals.filter((goal) => goal.served !== undefined).map(describe),
     unproven: goals.filter((goal) => goal.served === undefined).map(describe),
@@ -157,16 +163,41 @@ function prove(
   return isTrusted && Number(throughputRps) >= goalRps ? { throughputRps, ...now } : undefined;
 }
 
+/** The CPU of a call in the busiest data pod. The pods of a grid also serve other classes. */
+function dataEstimate(
+  { runtime, collection, grid }: ObservedRuntime,
+  { data, figures }: Evaluation,
+  seenRps: number,
+): NfrEstimate | undefined {
+  if (collection === undefined || grid !== undefined) return undefined;
+  const { partitions, replicas, nodes } = effectiveOdgmCollection(collection.spec);
+  const version = fingerprint([partitions, replicas, nodes]);
+  const before = runtime.status?.nfr?.estimates?.find(
+    (one) => one.name === DATA_NAME && one.version === version,
+  );
+  const millicores = data?.busiestMillicores ?? 0;
+  if (figures === undefined || millicores < BUSY_MILLICORES || seenRps === 0) return before;
+  const unknown = { runMs: undefined, share: undefined, isCpuBound: false };
+  const sample = { ...unknown, atMs: figures.atMs, cpuMs: millicores / seenRps };
+  return learn(before ?? { name: DATA_NAME }, sample, version);
+}
+
+/** A data pod works on one thread. Kubernetes takes a limit of 0 for none. */
+function dataMillicoresOf({ collection }: ObservedRuntime): number {
+  const limit = amountOf("cpu", collection?.spec.resources?.limits?.["cpu"] ?? 0);
+  return limit > 0 ? Math.min(limit, 1_000) : 1_000;
+}
+
 function dataStages(
   { runtime: { spec }, collection, grid }: ObservedRuntime,
   goalRps: number,
-  servedRps: number,
+  known: Parameters<typeof dataStage>[2],
 ): readonly Loaded[] {
   if (collection === undefined || goalRps <= 0) return [];
   const { partitions } = effectiveOdgmCollection(collection.spec);
   const { nodes } = effectiveOdgmCollection((grid ?? collection).spec);
   const shape = { partitions, nodes, hasMethods: hasMethods(spec) };
-  return [{ ...dataStage(shape, goalRps, servedRps), name: DATA_NAME, goalRps }];
+  return [{ ...dataStage(shape, goalRps, known), name: DATA_NAME, goalRps }];
 }
 
 function lowestOf(stages: readonly Loaded[]): Loaded | undefined {
