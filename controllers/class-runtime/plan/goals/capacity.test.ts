@@ -245,6 +245,11 @@ describe("an estimate", () => {
     expect(world.run(1, { okRps: 2, runMs: 500 }).nfr?.estimates?.[0]?.runMs).toBe("500");
   });
 
+  it("barely follows a busy node in its first rounds", () => {
+    const world = worldOf().run(1, light);
+    expect(world.run(3, { okRps: 5, runMs: 200 }).minimum).toBe(2);
+  });
+
   it("stays as it is under noise of 10 %", () => {
     const world = worldOf().run(6, light);
     const before = world.nfr?.estimates;
@@ -255,7 +260,7 @@ describe("an estimate", () => {
   it("goes on after the clock was set back", () => {
     const world = worldOf().run(1, light);
     world.nowMs -= 86_400_000;
-    expect(world.run(1, { ...light, runMs: 80 }).nfr?.estimates?.[0]?.runMs).toBe("80");
+    expect(world.run(1, { ...light, runMs: 30 }).nfr?.estimates?.[0]?.runMs).toBe("30");
   });
 
   it("reads a CPU limit of zero as none", () => {

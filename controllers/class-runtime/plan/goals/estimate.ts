@@ -21,7 +21,7 @@ export interface CostSample {
 const STEP = 0.019;
 /** Samples within this share of an estimate change nothing, so that noise causes no writes. */
 const DEAD_BAND = 0.1;
-/** This many samples of a version replace the estimate. They outlast a cold start. */
+/** A cost begins as the lowest of this many samples, since a cold start or a stall only adds. */
 const FIRST_SAMPLES = 4;
 
 /** Returns the estimate after one round. A round counts once, however many passes see it. */
@@ -29,21 +29,29 @@ export function learn(before: NfrEstimate, sample: CostSample, version: string):
   const time = formatTime(sample.atMs);
   if (before.time === time) return before;
   const { runSamples = 0, cpuSamples = 0 } = before.version === version ? before : {};
-  const stepOf = (samples: number, step: number) => (samples < FIRST_SAMPLES ? Infinity : step);
   const isIdling = sample.isCpuBound && Number(sample.cpuMs) > Number(before.cpuMs);
   const cpuMs = isIdling ? undefined : sample.cpuMs;
   const after = present({
     ...before,
-    runMs: approach(before.runMs, sample.runMs, stepOf(runSamples, Number(before.runMs) * STEP)),
-    cpuMs: approach(before.cpuMs, cpuMs, stepOf(cpuSamples, Number(before.cpuMs) * STEP)),
+    runMs: costOf(before.runMs, sample.runMs, runSamples),
+    cpuMs: costOf(before.cpuMs, cpuMs, cpuSamples),
     // A share moves by points, since a relative step could never leave zero.
-    share: approach(before.share, sample.share, stepOf(runSamples, STEP)),
+    share: approach(before.share, sample.share, runSamples < FIRST_SAMPLES ? Infinity : STEP),
     runSamples: countOf(runSamples, sample.runMs),
     cpuSamples: countOf(cpuSamples, sample.cpuMs),
     version,
   });
   const keys = ["runMs", "cpuMs", "share", "runSamples", "cpuSamples", "version"] as const;
   return keys.every((key) => after[key] === before[key]) ? before : { ...after, time };
+}
+
+function costOf(
+  kept: string | undefined,
+  sample: number | undefined,
+  samples: number,
+): string | undefined {
+  const isWhole = samples === 0 || (samples < FIRST_SAMPLES && Number(sample) < Number(kept));
+  return approach(kept, sample, isWhole ? Infinity : Number(kept) * STEP);
 }
 
 function countOf(samples: number, sample: number | undefined): number {
