@@ -4,7 +4,7 @@ import type { ConfigMap } from "kubernetes-types/core/v1.js";
 
 import { lastRefusal, type PodRefusal, type Rendered } from "#controllers/objects/index.ts";
 import type { Client, ExactObject, ObjectKey } from "#controllers/runtime/index.ts";
-import { deleteExactly, isStatus, KINDS } from "#controllers/runtime/index.ts";
+import { deleteExactly, isAlreadyExists, KINDS } from "#controllers/runtime/index.ts";
 
 import type { Need } from "./plan.ts";
 import { RECORD_UID } from "./record.ts";
@@ -44,7 +44,7 @@ export class KubeRunPort implements RunPort {
     try {
       await this.#client.create(KINDS.Job, job, { fieldManager: this.#fieldManager });
     } catch (cause: unknown) {
-      if (!isStatus(cause, 409)) throw cause;
+      if (!isAlreadyExists(cause)) throw cause;
     }
   }
 
@@ -56,7 +56,7 @@ export class KubeRunPort implements RunPort {
     try {
       await this.#client.create(KINDS.ConfigMap, record, { fieldManager: this.#fieldManager });
     } catch (cause: unknown) {
-      if (!isStatus(cause, 409)) throw cause;
+      if (!isAlreadyExists(cause)) throw cause;
     }
   }
 

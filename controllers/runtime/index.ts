@@ -87,6 +87,7 @@ export type { ResourceUse } from "./client/request-use.ts";
 export {
   ApiError,
   CircuitOpenError,
+  isAlreadyExists,
   isStatus,
   NotLeaderError,
   TransportError,

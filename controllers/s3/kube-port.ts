@@ -9,7 +9,7 @@ import { S3_KEY } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_NAMESPACE, s3Master } from "#api/workload/s3/s3.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 import type { Client, Kind, KubeObject, ObjectKey } from "#controllers/runtime/index.ts";
-import { isStatus, KINDS } from "#controllers/runtime/index.ts";
+import { isAlreadyExists, isStatus, KINDS } from "#controllers/runtime/index.ts";
 
 import { BUCKETS, VOLUMES } from "./observe.ts";
 import type { KeySecret } from "./plan/key.ts";
@@ -96,7 +96,7 @@ export class OperatorKubePort implements KubePort {
     try {
       await this.#client.create(kind, object, { fieldManager: FIELD_MANAGERS.s3Store, signal });
     } catch (cause: unknown) {
-      if (!isStatus(cause, 409)) throw cause;
+      if (!isAlreadyExists(cause)) throw cause;
     }
   }
 }

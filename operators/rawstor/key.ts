@@ -4,7 +4,12 @@ import { randomBytes } from "node:crypto";
 
 import { LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import { rawstorKeySecret } from "#api/workload/rawstor/mds.ts";
-import { isStatus, KINDS, type Client, type KubeObject } from "#controllers/runtime/index.ts";
+import {
+  isAlreadyExists,
+  KINDS,
+  type Client,
+  type KubeObject,
+} from "#controllers/runtime/index.ts";
 
 /** Creates the key's Secret unless it exists. */
 export async function ensureKey(client: Client, namespace: string): Promise<void> {
@@ -19,6 +24,6 @@ export async function ensureKey(client: Client, namespace: string): Promise<void
     // Any replica may create the Secret without leading. The first create wins.
     await client.unfenced().create(KINDS.Secret, secret, { fieldManager: "rawstor-operator" });
   } catch (cause: unknown) {
-    if (!isStatus(cause, 409)) throw cause;
+    if (!isAlreadyExists(cause)) throw cause;
   }
 }

@@ -11,7 +11,14 @@ import { mapIdOf } from "#controllers/rawstor-volume/persistent-volumes.ts";
 import type { CreateExportKey } from "#controllers/rawstor-volume/plan/export-model.ts";
 import type { VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
-import { defineKind, isStatus, KINDS, type Client, type Live } from "#controllers/runtime/index.ts";
+import {
+  defineKind,
+  isAlreadyExists,
+  isStatus,
+  KINDS,
+  type Client,
+  type Live,
+} from "#controllers/runtime/index.ts";
 
 import { createExportKey } from "./export-key.ts";
 
@@ -120,7 +127,7 @@ export class OperatorVolumePort implements VolumePort {
       await this.#client.create(MAPS, map, { fieldManager, signal });
     } catch (cause: unknown) {
       // The map already exists: an earlier response was lost, or the caches are behind.
-      if (!isStatus(cause, 409)) throw cause;
+      if (!isAlreadyExists(cause)) throw cause;
     }
   }
 

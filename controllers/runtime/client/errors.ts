@@ -115,6 +115,11 @@ export function isStatus(error: unknown, status: number): error is ApiError {
   return error instanceof ApiError && error.status === status;
 }
 
+/** Whether a create found its object. A 409 can also be a conflict, as over a ResourceQuota. */
+export function isAlreadyExists(error: unknown): boolean {
+  return isStatus(error, 409) && error.reason === "AlreadyExists";
+}
+
 interface ParsedStatus {
   readonly reason: string;
   readonly message: string;
