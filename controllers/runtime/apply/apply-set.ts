@@ -66,6 +66,7 @@ interface PruneSet {
  * Each of these safety rules has a test:
  * - An object of the same name with another owner is never touched, even if no cache shows it.
  * - A child that another client deleted and recreated is not overwritten (uid precondition).
+ * - A child of our own kinds is not created for a deleted parent, where it could take over data.
  * - Nothing is pruned unless every child is in place.
  * - Only objects with the parent's owner annotation are pruned, with their uid as precondition.
  */
@@ -95,7 +96,7 @@ export class Applier {
     if (conflict?.step.kind === "conflict") {
       return this.#conflict(conflict.child.object, conflict.step.owner, progress);
     }
-    const refused = await this.#dryRun(planned, progress, signal);
+    const refused = await this.#dryRun(parent, planned, progress, signal);
     if (refused !== undefined) return refused;
     const failure = await this.#write(parent, planned, names, progress, signal);
     if (failure !== undefined) return failure;
@@ -184,6 +185,7 @@ export class Applier {
   }
 
   async #dryRun(
+    parent: Parent,
     planned: readonly Planned[],
     progress: Progress,
     signal: AbortSignal,
@@ -193,6 +195,9 @@ export class Applier {
       if (!isWritable(one)) continue;
       if (one.child.createOnly && one.step.kind === "update") continue;
       try {
+        if (one.step.kind === "create" && (await this.#isDeletedUnseen(parent, signal))) {
+          return outdated(parent.object, progress);
+        }
         await one.target.client.apply(one.declared.kind, one.child.object, {
           ...this.#applyOptions(one, signal),
           dryRun: true,
@@ -206,6 +211,14 @@ export class Applier {
       }
     }
     return undefined;
+  }
+
+  /** True if the parent has been deleted, although its cache does not show that yet. */
+  async #isDeletedUnseen({ kind, object }: Parent, signal: AbortSignal): Promise<boolean> {
+    const own = this.#options.targets.get("");
+    if (own === undefined || object.metadata.deletionTimestamp !== undefined) return false;
+    const live = await own.client.get(kind, keyOf(object), { signal, metadataOnly: true });
+    return live?.metadata.uid !== object.metadata.uid || "deletionTimestamp" in live.metadata;
   }
 
   async #write(

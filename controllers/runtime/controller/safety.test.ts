@@ -64,6 +64,22 @@ describe("an object that somebody has made anew under the name of a child", () =
 });
 
 describe("a child that goes", () => {
+  it.each(["Foreground", "Background"] as const)(
+    "is not made anew, if of our own kinds, after a %s deletion that no cache shows",
+    async (cascade) => {
+      const world = widgetWorld();
+      world.server.userApply(WIDGET, widget("w", { text: "a" }));
+      running = world.start({}, { children: [{ kind: KINDS.ConfigMap, dryRun: true }] });
+      await world.clock.advance(1_000);
+      world.server.holdWatches(WIDGET);
+      world.server.userPatch(WIDGET, inShop("w"), { metadata: { finalizers: ["other.io/x"] } });
+      world.server.userDelete(WIDGET, inShop("w"), cascade);
+      if (cascade === "Background") world.server.userDelete(KINDS.ConfigMap, map);
+      await world.clock.advance(5_000);
+      expect(world.server.read(KINDS.ConfigMap, map)).toBeUndefined();
+    },
+  );
+
   it("is waited for and made anew", async () => {
     const world = widgetWorld();
     world.server.userApply(WIDGET, widget("w", { text: "a" }));

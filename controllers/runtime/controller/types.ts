@@ -263,7 +263,10 @@ export type Matters<T extends object = object> = (object: Live<T>, previous: Liv
 /** A kind that the controller renders. Only kinds listed here are pruned. */
 export interface ChildKind {
   readonly kind: Kind;
-  /** If true, a changed child is dry-run before it is applied. Set it for our own kinds. */
+  /**
+   * If true, a changed child is dry-run before it is applied, and a missing one is created only
+   * after a direct read of its parent. Set it for our own kinds.
+   */
   readonly dryRun?: boolean;
   /**
    * If true, only metadata is cached (for Secrets), and matching relies on a hash of the content.

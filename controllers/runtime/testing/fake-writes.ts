@@ -1,6 +1,7 @@
 import type { Clock } from "#api/base/index.ts";
 import { apiVersionOf, type KindId } from "#api/meta/index.ts";
 
+import { KINDS } from "../kinds/builtin.ts";
 import type { ObjectKey } from "../kinds/kind.ts";
 import type { Stored, StoredMeta } from "./fake-storage.ts";
 import type { FakeStorage } from "./fake-storage.ts";
@@ -391,6 +392,12 @@ export class FakeWrites {
   }
 
   #initial(kind: KindId, key: ObjectKey, body: Json): Stored["object"] {
+    const home = this.#storage.get(KINDS.Namespace, { namespace: "", name: key.namespace });
+    if (home?.object.metadata.deletionTimestamp !== undefined) {
+      const message = `namespace ${key.namespace} is being terminated`;
+      const causes = [{ reason: "NamespaceTerminating", message, field: "metadata.namespace" }];
+      throw new StatusError(403, "Forbidden", message, { causes });
+    }
     this.#uids++;
     const { managedFields: _managers, ...given } = (body["metadata"] ?? {}) as Json;
     const metadata: StoredMeta = {

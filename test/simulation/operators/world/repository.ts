@@ -20,6 +20,7 @@ export interface Entry {
 }
 
 const SWEEP_MS = 1_000;
+const HOME = { namespace: "", name: NAMESPACE };
 
 /** The user's object. Every method makes one commit that reaches the cluster at once. */
 export class Repository {
@@ -30,7 +31,7 @@ export class Repository {
   isDisabled = false;
   /** The spec has a mistake for which the controller refuses it. */
   isMistaken = false;
-  /** The namespace is being deleted, and admits no new object of the user. */
+  /** The namespace is being deleted, and admits no new object. */
   #isTerminating = false;
   readonly #world: World;
 
@@ -92,8 +93,14 @@ export class Repository {
       }
       this.#isTerminating = left.length > 0;
       if (this.#isTerminating) clock.schedule(SWEEP_MS, sweep);
+      else server.userPatch(KINDS.Namespace, HOME, { metadata: { finalizers: null } });
     };
-    if (!this.#isTerminating) sweep();
+    if (!this.#isTerminating) {
+      const metadata = { name: NAMESPACE, finalizers: ["kubernetes"] };
+      server.userApply(KINDS.Namespace, { apiVersion: "v1", kind: "Namespace", metadata });
+      server.userDelete(KINDS.Namespace, HOME);
+      sweep();
+    }
     return "delete the namespace";
   }
 
