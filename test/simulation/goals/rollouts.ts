@@ -20,7 +20,12 @@ function casesOf(dice: Dice): Readonly<Record<string, Case>> {
   const until = from + dice.pick([2, 20, 1_000]);
   const share = dice.pick([0.3, 1]);
   return {
-    broken: { failedShare: ({ isNew }) => Number(isNew), message, needsNoRevision: true },
+    broken: {
+      failedShare: ({ isNew }) => Number(isNew),
+      // The share of all calls may tell before that of the method does.
+      message: /% of calls failed (in pay|\(0 % before the edit)/,
+      needsNoRevision: true,
+    },
     "partly broken": { failedShare: ({ isNew }) => (isNew ? 0.5 : 0.01), rps: 20, message },
     "rare and broken": {
       failedShare: ({ isNew }) => Number(isNew),

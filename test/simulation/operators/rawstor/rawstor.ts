@@ -276,9 +276,7 @@ function isLost({ sim, disks }: RawstorWorld, name: string): boolean {
   if (target === undefined || isReady(target)) return false;
   const key = { namespace: NAMESPACE, name: targetNames(name).identity };
   const recorded = one(sim.server, KINDS.ConfigMap, key)?.data?.["incarnation"];
-  return (
-    recorded === undefined || recorded !== disks.at(`${PREFIX}/${name}`).superblock?.incarnation
-  );
+  return recorded !== disks.at(`${PREFIX}/${name}`).superblock?.incarnation;
 }
 
 function isReady(target: object): boolean {

@@ -34,7 +34,7 @@ const TARGET_TYPOS: readonly Partial<OstTarget["spec"]>[] = [
   { path: "/var/lib/rawstore/disk" },
   { path: `${PREFIX}/missing` },
 ];
-const ADOPTION_ADVICE = /spec\.volumeId: ([-\w]+)"/;
+const ADOPTION_ADVICE = / is kept in RawstorMap ([-\w]+)/;
 
 /** The edits of users. Each returns a description for the trace. */
 export class Tenants {
