@@ -103,7 +103,7 @@ spec:
             severity: critical
           annotations:
             summary: "calls of {{ $labels.class }}/{{ $labels.function }} in {{ $labels.namespace }} fail"
-            description: "{{ $value | humanizePercentage }} of its calls were not answered within an hour: no member, a timeout, an overload or a broken connection."
+            description: "{{ $value | humanizePercentage }} of its calls failed within an hour: an exception, no member, a timeout, an overload or a broken connection."
             runbook_url: docs/runbooks/slow-or-failing-calls.md
         - alert: OaasCallsFail
           expr: |
@@ -116,7 +116,7 @@ spec:
             severity: warning
           annotations:
             summary: "some calls of {{ $labels.class }}/{{ $labels.function }} in {{ $labels.namespace }} fail"
-            description: "{{ $value | humanizePercentage }} of its calls were not answered within six hours."
+            description: "{{ $value | humanizePercentage }} of its calls failed within six hours."
             runbook_url: docs/runbooks/slow-or-failing-calls.md
         # The window bridges a change of the leader, which would otherwise restart the wait.
         - alert: OaasCallsKeepFailing

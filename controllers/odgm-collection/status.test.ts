@@ -328,6 +328,17 @@ describe("status of", () => {
     expect(computeKstatus(seen)).toBe(kstatus);
   });
 
+  it("does not call placed partitions unplaced when no member answers", () => {
+    const silent = { kind: "unreachable", message: "timed out" } as const;
+    const members = new Map([...serving().keys()].map((ordinal) => [ordinal, silent]));
+    const observed = observe({ identity: formatted, members });
+    const status = { assignmentGeneration: 7 };
+    const known = { ...observed, collection: { ...observed.collection, status } };
+    expect(computeStatus(known, plan(known, now)).fields.troubledPartitions?.[0]?.message).toBe(
+      "no reachable member holds it: member 0 does not answer: timed out",
+    );
+  });
+
   it("counts what others serve when the only voter of the meta group has lost its disk", () => {
     const empty = member(0, { storeState: StoreState.EMPTY, identity: "", incarnation: "" });
     const members = new Map([...serving(), [0, empty]]);

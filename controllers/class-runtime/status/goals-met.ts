@@ -88,7 +88,7 @@ function worstOf(goals: ClassGoals): (Verdict & { readonly name: string }) | und
   return worst;
 }
 
-/** Describes a missed goal, or the action that is taken about it. */
+/** Describes a missed goal, and the action that is taken about it. */
 function wordsOf({ name, verdicts, decision, isEnforced }: Measurement): string {
   const [worst] = verdicts;
   const reason = isEnforced ? decision?.why : undefined;

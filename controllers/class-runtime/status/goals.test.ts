@@ -228,6 +228,13 @@ describe("enforcement", () => {
     ]);
   });
 
+  it("names the missed goal while it cannot act", () => {
+    const world = new World({ enforcement }, { deployments: new Map() });
+    expect(world.pass(measure(slow)).met?.message).toBe(
+      "resize: p95 180 ms, goal 100 ms, 50 % of calls late; its pods are not created yet",
+    );
+  });
+
   it("moves the lower bound of an autoscaler, where it can see cpu", () => {
     const cloud = { enforcement, templateHint: "Cloud" } as const;
     const world = new World(cloud);

@@ -108,7 +108,7 @@ export function groupsSeen(
 /**
  * Like {@link groupsSeen}, but from the members' reports alone, for display in the status. Used
  * when no reachable member knows the committed generation, so that the assignment of replicas is
- * unknown. Returns undefined if no member reports a partition.
+ * unknown. Returns undefined if no partition has ever been placed.
  */
 export function groupsTold(
   observed: Observed,
@@ -116,7 +116,8 @@ export function groupsTold(
   total: number,
 ): readonly GroupSeen[] | undefined {
   const reports = reportsOf(observed);
-  if (reports.size === 0) return undefined;
+  const wasPlaced = observed.collection.status?.assignmentGeneration !== undefined;
+  if (reports.size === 0 && !wasPlaced) return undefined;
   const members = [...observed.members].flatMap(([ordinal, seen]) =>
     seen.kind === "known"
       ? [{ id: BigInt(ordinal), ordinal, incarnation: seen.status.incarnation }]

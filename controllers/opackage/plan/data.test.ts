@@ -139,7 +139,7 @@ describe("planData", () => {
       want: {
         partitions: 4,
         why: expect.arrayContaining([
-          "partitions 4: requirements.throughputRps 9000 at a measured 4000 per partition",
+          "partitions 4: requirements.throughputRps 9000 at an assumed 4000 per partition",
         ]),
       },
     },
@@ -313,12 +313,12 @@ describe("availabilityText", () => {
 
 describe("the partitions of a class with methods", () => {
   const requirements = { throughputRps: 3_000 };
-  const advice = "set partitions to 8 for requirements.throughputRps 3000 at a measured 700";
+  const advice = "set partitions to 8 for requirements.throughputRps 3000 at an assumed 700";
   const isNew = { retainedReplicas: 0 };
   const one = { partitions: 1 };
 
   it.each<[string, Partial<DataInput>, number, string]>([
-    ["new data", isNew, 8, "3000 at a measured 700 per partition"],
+    ["new data", isNew, 8, "3000 at an assumed 700 per partition"],
     ["new data without methods", { ...isNew, hasMethods: false }, 1, "no requirement needs more"],
     ["new data of an Explicit class", { ...isNew, isExplicit: true }, 1, advice],
     ["retained data", { retainedReplicas: 1 }, 1, advice],

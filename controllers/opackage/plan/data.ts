@@ -399,7 +399,7 @@ function partitionsOf(input: DataInput): Decision<number> {
       there > 1 ? "the current count, which cannot be lowered" : "no requirement needs more",
     );
   }
-  const rate = `requirements.throughputRps ${asked} at a measured ${partitionRps} per partition`;
+  const rate = `requirements.throughputRps ${asked} at an assumed ${partitionRps} per partition`;
   if (needed === there) return decide(there, rate);
   if (input.isExplicit === true) {
     return decide(there, `callers choose them; set partitions to ${needed} for ${rate}`);

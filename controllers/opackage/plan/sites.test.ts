@@ -188,6 +188,18 @@ it.each<Partial<OPackageDeployment>>([
   expect(deployments[0]?.group?.spec.sites).toHaveLength(2);
 });
 
+it("warns of a reserve that is not enforced", () => {
+  const warningsOf = (mode: "Observe" | "Enforce") =>
+    packageWarning(planOf({ enforcement: { mode, reserve: true } }));
+  expect(warningsOf("Enforce")).toEqual([]);
+  expect(warningsOf("Observe")).toMatchObject([
+    {
+      reason: "NoEffect",
+      message: expect.stringContaining("[0].enforcement.reserve: reserves no"),
+    },
+  ]);
+});
+
 it("warns of a class that has no site in the cluster of another", () => {
   const warningsOf = (environments: readonly string[]) =>
     packageWarning(planOf({ environments }, { second: { environments: ["b"] } }));

@@ -7,9 +7,9 @@ import type { PackagePlan } from "../plan.ts";
 import type { DeploymentPlan } from "../plan/deployments.ts";
 
 /**
- * The condition, if calls name nothing, if deployments have options without effect on their planned
- * shard type, if classes cannot call each other in every cluster, if sites hide the type of the
- * data, or if durable methods lack `durableCalls`.
+ * The condition, if calls name nothing, if deployments have settings without effect, if classes
+ * cannot call each other in every cluster, if sites hide the type of the data, or if
+ * durable methods lack `durableCalls`.
  */
 export function packageWarning(
   { deployments, callWarnings }: PackagePlan,
@@ -29,6 +29,7 @@ export function packageWarning(
     ),
     ...deployments.flatMap((plan) => missingSiteWarning(plan, deployments)),
     ...deployments.flatMap(implicitTypeWarning),
+    ...deployments.flatMap(idleReserveWarning),
   ]);
 }
 
@@ -45,6 +46,13 @@ export function pendingUpgrade({ deployments }: PackagePlan): readonly Condition
 
 function runtimesOf(deployments: readonly DeploymentPlan[]): readonly ClassRuntime[] {
   return deployments.flatMap(({ runtimes }) => runtimes).flatMap(({ existing }) => existing ?? []);
+}
+
+function idleReserveWarning({ deployment, path }: DeploymentPlan): readonly FieldProblem[] {
+  const { reserve, mode } = deployment.enforcement ?? {};
+  if (reserve !== true || mode === "Enforce") return [];
+  const message = "reserves no pods; set enforcement.mode to Enforce";
+  return [{ reason: REASONS.NoEffect, path: `${path}.enforcement.reserve`, message }];
 }
 
 /** A package that is created again does not know the type of its retained data. */

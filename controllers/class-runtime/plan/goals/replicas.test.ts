@@ -143,7 +143,7 @@ describe("a step up", () => {
     expect(decideReplicas(early, given({ pods: 4, state })).memory.target).toBe(4);
     const late = decideReplicas({ ...early, changedMs: START - 4 * MINUTE }, given({ state }));
     expect(late.memory.target).toBe(2);
-    expect(late.why).toBe("the pods above 2 did not start");
+    expect(late.why).toMatch(/calls late; the pods above 2 did not start$/);
   });
 });
 
@@ -182,9 +182,13 @@ describe("nothing changes", () => {
     {
       name: "during a rollout",
       change: { state: { kind: "Frozen", why: "another version is being rolled out" } },
-      why: "another version is being rolled out",
+      why: "p95 400 ms, goal 100 ms, 100 % of calls late; another version is being rolled out",
     },
-    { name: "while pods start", change: { state: { kind: "Starting" } }, why: "pods are starting" },
+    {
+      name: "while pods start",
+      change: { state: { kind: "Starting" } },
+      why: "p95 400 ms, goal 100 ms, 100 % of calls late; pods are starting",
+    },
   ])("$name", ({ change, why }) => {
     const wish = { pods: 4, sinceMs: START - MINUTE };
     const decision = over(600, { target: 3, wish }, change);

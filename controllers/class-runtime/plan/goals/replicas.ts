@@ -150,15 +150,17 @@ export function decideReplicas(before: ReplicaMemory, input: ReplicaInput): Repl
   const { wish: _wish, ...rest } = before;
   const memory = { ...rest, target };
   const hold = (why: string): ReplicaDecision => ({ memory, wanted: target, why });
-  if (min === max) return hold(`its bounds leave it ${formatPods(min)}`);
-  if (state.kind === "Frozen") return hold(state.why);
-  if (state.kind === "Starting") {
-    const isTimedOut = nowMs - (before.changedMs ?? nowMs) > STARTING_MS_MAX;
-    if (before.trial === undefined || !isTimedOut) return hold("pods are starting");
-    return revertTrial(before.trial, input, `the pods above ${before.trial.pods} did not start`);
-  }
   const { seen } = input;
   const verdicts = seen === undefined ? [] : judgeGoals(input.goals, seen, pods);
+  const missed = verdicts[0]?.kind === "Missed" ? `${verdicts[0].summary}; ` : "";
+  if (min === max) return hold(`${missed}its bounds leave it ${formatPods(min)}`);
+  if (state.kind === "Frozen") return hold(missed + state.why);
+  if (state.kind === "Starting") {
+    const isTimedOut = nowMs - (before.changedMs ?? nowMs) > STARTING_MS_MAX;
+    if (before.trial === undefined || !isTimedOut) return hold(`${missed}pods are starting`);
+    const why = `${missed}the pods above ${before.trial.pods} did not start`;
+    return revertTrial(before.trial, input, why);
+  }
   // A backlog that more pods did not shorten must not keep pods from the direct calls.
   const isBacklogFutile = before.futile?.backgroundRps !== undefined;
   const direct = verdicts.find(({ kind, isBackground }) => kind === "Missed" && !isBackground);

@@ -36,7 +36,8 @@ export function decideReserved(
     deltaPercent: given?.maxDeltaPercent ?? Infinity,
   };
   const memory = stepTowards(target, before, { ...input, up });
-  const [worst] = input.seen === undefined ? [] : judgeGoals(input.goals, input.seen, Infinity);
+  const slots = input.pods * (concurrency ?? 1);
+  const [worst] = input.seen === undefined ? [] : judgeGoals(input.goals, input.seen, slots);
   const missed = worst?.kind === "Missed" ? `${worst.summary}; ` : "";
   return { memory, wanted: target, why: missed + (need?.why ?? "no estimate yet") };
 }
