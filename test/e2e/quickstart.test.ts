@@ -103,18 +103,21 @@ describe("data", () => {
     expect(after.filter((pod) => uids.has(pod.metadata.uid))).toEqual([]);
   }, 240_000);
 
-  it("gets more room while it serves", async () => {
-    await world.kube.apply(packageYaml({ ...PACKAGE, storageSize: "200Mi" }));
-    await eventually("every claim of 200Mi", 60_000, async () => {
+  it("asks for more room while it serves, and takes a size that the volumes have", async () => {
+    // The volumes of the test cluster have 256Mi, and cannot grow.
+    await world.kube.apply(packageYaml({ ...PACKAGE, storageSize: "300Mi" }));
+    await eventually("every claim of 300Mi", 60_000, async () => {
       const claims = await world.kube.list("pvc", "app.kubernetes.io/component=odgm");
       const sizes = claims.map(({ spec }) => {
         return (spec?.["resources"] as { readonly requests: { readonly storage: string } })
           .requests;
       });
-      return sizes.every(({ storage }) => storage === "200Mi") && claims.length > 0
+      return sizes.every(({ storage }) => storage === "300Mi") && claims.length > 0
         ? true
         : undefined;
     });
+    await allThere();
+    await world.kube.apply(packageYaml({ ...PACKAGE, storageSize: "200Mi" }));
     const ready = { type: "Ready", status: "True" };
     await waitCondition(world.kube, { kind: "opackage", name: NAME }, ready, 60_000);
     await allThere();

@@ -90,15 +90,19 @@ export class Roots {
   /**
    * Whether the newest root of this class asks for the erasure of the data. An edit cannot count
    * while a request is on its way, so any state since the operator's last direct read suffices.
+   * Nor can a new root count that has replaced the one which the operator read last.
    */
   consents(data: Data): boolean {
-    const [uid = "", versions = []] =
-      [...this.#versions].findLast(([, all]) =>
-        all.some(({ root }) => entriesOf(root, data.class).length > 0),
-      ) ?? [];
-    const recent = versions.slice(this.#readFrom.get(uid) ?? -1);
-    const isGone = !this.#server.storage.has(uid);
-    return recent.some((version) => asksForErasure(version, versions, data, isGone));
+    const roots = [...this.#versions].filter(([, all]) =>
+      all.some(({ root }) => entriesOf(root, data.class).length > 0),
+    );
+    const read = roots.findLast(([uid]) => this.#readFrom.has(uid));
+    const wasReadAlive = read !== undefined && this.#readFrom.get(read[0]) !== read[1].length - 1;
+    return [...roots.slice(-1), ...(wasReadAlive ? [read] : [])].some(([uid, versions]) => {
+      const recent = versions.slice(this.#readFrom.get(uid) ?? -1);
+      const isGone = !this.#server.storage.has(uid);
+      return recent.some((version) => asksForErasure(version, versions, data, isGone));
+    });
   }
 }
 
