@@ -164,6 +164,14 @@ export const UNUSED: readonly UnusedRights[] = [
     verbs: ["update"],
     reason: FINALIZERS,
   },
+  {
+    operator: RAWSTOR,
+    part: "served",
+    resources: ["s3buckets/status", "s3keys/status"],
+    verbs: ["patch"],
+    reason:
+      "without S3, buckets and keys say that it is disabled (controllers/s3/disabled.test.ts)",
+  },
   { operator: RAWSTOR, part: "served", verbs: ["get"], reason: NAME },
   { operator: RAWSTOR, part: "served", verbs: ["list"], reason: LIST },
   { operator: RAWSTOR, part: "served", resources: ["events"], verbs: ["patch"], reason: SERIES },

@@ -148,7 +148,9 @@ export function otherGoalsOf(asked: FunctionRequirements | undefined): readonly 
 
 function versionOf({ runtime, deployments }: ObservedRuntime, fn: FunctionPlan): string {
   const deployment = deployments.get(functionChildName(runtime, "Deployment", fn.spec.name));
-  return String(deployment === undefined ? runtime.metadata.generation : revisionOf(deployment));
+  if (deployment !== undefined) return String(revisionOf(deployment));
+  const { requirements: _goals, ...spec } = fn.spec;
+  return fingerprint([spec]);
 }
 
 function estimateOf(
