@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { ANNOTATIONS, LABELS } from "#api/meta/index.ts";
-import type { ClassRuntimeSpec, FunctionSpec } from "#api/oaas/v1alpha1/index.ts";
+import type { ClassRuntimeSpec, FunctionSpec, NfrEstimate } from "#api/oaas/v1alpha1/index.ts";
 
 import { functionChildName } from "../../render/names.ts";
 import { GoalsWorld, type Load } from "../../testing/goals-world.ts";
@@ -366,3 +366,12 @@ it.each(["Observe", "Enforce"] as const)(
     ]);
   },
 );
+
+it("does not keep the low CPU of the first samples, whose metric lags behind the calls", () => {
+  const learned = [3.6, 4.8, 5.6, 5.7, 9].reduce<NfrEstimate>(
+    (before, cpuMs, round) =>
+      learn(before, { atMs: round * 15_000, runMs: 9, cpuMs, share: 1, isCpuBound: false }, "1"),
+    { name: "f" },
+  );
+  expect(learned.cpuMs).toBe("5.808");
+});

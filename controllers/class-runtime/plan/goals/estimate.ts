@@ -21,7 +21,10 @@ export interface CostSample {
 const STEP = 0.019;
 /** Samples within this share of an estimate change nothing, so that noise causes no writes. */
 const DEAD_BAND = 0.1;
-/** A cost begins as the lowest of this many samples, since a cold start or a stall only adds. */
+/**
+ * A run time begins as the lowest of this many samples, since a cold start or a stall only adds.
+ * CPU begins as the last of them: its metric lags behind that of the calls, so the first are low.
+ */
 const FIRST_SAMPLES = 4;
 
 /** Returns the estimate after one round. A round counts once, however many passes see it. */
@@ -31,10 +34,12 @@ export function learn(before: NfrEstimate, sample: CostSample, version: string):
   const { runSamples = 0, cpuSamples = 0 } = before.version === version ? before : {};
   const isIdling = sample.isCpuBound && Number(sample.cpuMs) > Number(before.cpuMs);
   const cpuMs = isIdling ? undefined : sample.cpuMs;
+  const isFaster = Number(sample.runMs) < Number(before.runMs);
+  const isRunWhole = runSamples === 0 || (runSamples < FIRST_SAMPLES && isFaster);
   const after = present({
     ...before,
-    runMs: costOf(before.runMs, sample.runMs, runSamples),
-    cpuMs: costOf(before.cpuMs, cpuMs, cpuSamples),
+    runMs: costOf(before.runMs, sample.runMs, isRunWhole),
+    cpuMs: costOf(before.cpuMs, cpuMs, cpuSamples < FIRST_SAMPLES),
     // A share moves by points, since a relative step could never leave zero.
     share: approach(before.share, sample.share, runSamples < FIRST_SAMPLES ? Infinity : STEP),
     runSamples: countOf(runSamples, sample.runMs),
@@ -48,9 +53,8 @@ export function learn(before: NfrEstimate, sample: CostSample, version: string):
 function costOf(
   kept: string | undefined,
   sample: number | undefined,
-  samples: number,
+  isWhole: boolean,
 ): string | undefined {
-  const isWhole = samples === 0 || (samples < FIRST_SAMPLES && Number(sample) < Number(kept));
   return approach(kept, sample, isWhole ? Infinity : Number(kept) * STEP);
 }
 
