@@ -14,7 +14,7 @@ export const WORKLOADS = {
   waiting: {
     worker: { ...WAITING, cpuRequest: "100m" },
     steps: [20, 100, 180, 20],
-    together: 4,
+    together: 1,
   },
   computing: {
     worker: { ...WAITING, waitMs: 0, cpuMs: 5, cpuRequest: "200m", cpuLimit: "200m", goalRps: 50 },

@@ -27,12 +27,12 @@ function someOf(flags: string, text: string, all: object): Option {
 }
 
 const command = new Command("npm run bench -- goals")
-  .description("Steps of load under four ways to scale, on a real cluster; about 25 minutes.")
-  .option("--estimates", "compare predicted and measured capacity instead; about 8 minutes")
+  .description("Steps of load under four ways to scale, on a real cluster; about 45 minutes.")
+  .option("--estimates", "compare predicted and measured capacity instead; about 6 minutes")
   .addOption(someOf("--functions <name...>", "class is only for --estimates", CANDIDATES))
   .addOption(someOf("--arms <name...>", "the ways to scale", ARMS))
   .addOption(
-    new Option("--together <arms>", "arms at a time; default: 4 waiting, 2 computing").choices([
+    new Option("--together <arms>", "arms at a time; default: 1 waiting, 2 computing").choices([
       "1",
       "2",
       "4",
