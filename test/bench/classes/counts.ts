@@ -34,10 +34,10 @@ export class Probes {
     this.#folder = folder;
   }
 
-  /** The environment that loads the probe into a program of these sources, and its children. */
-  envFor(root: string): Readonly<Record<string, string>> {
+  /** The environment that loads the probe into a program and its children. */
+  get env(): Readonly<Record<string, string>> {
     const probe = pathToFileURL(join(import.meta.dirname, "probe.ts")).href;
-    return { NODE_OPTIONS: `--import=${probe}`, BENCH_PROBES: this.#folder, BENCH_SOURCES: root };
+    return { NODE_OPTIONS: `--import=${probe}`, BENCH_PROBES: this.#folder };
   }
 
   /** The totals of the pass, for each process that has a probe. */

@@ -24,6 +24,8 @@ export interface NamedLoad extends Load {
   readonly name: string;
   /** Processes of each server that store the data. */
   readonly members: number;
+  /** The class has a rule, and every call a token. */
+  readonly hasRule?: boolean;
   /** The least ratio of our rate to that of each peer, or of a commit that runs beside ours. */
   readonly targets: Readonly<Record<string, number>>;
 }
@@ -35,14 +37,15 @@ const BUSY = { ...MANY, objects: 1 };
 /** Most calls are keyed, because the typed client sends a key with every call. */
 export const LOADS: readonly NamedLoad[] = [
   { name: "one-caller", members: 1, ...ONE, targets: { workerd: 0.8 } },
-  { name: "keyed", members: 1, ...MANY, targets: {} },
-  { name: "busy-object", members: 1, ...BUSY, targets: { workerd: 0.8 } },
+  { name: "keyed", members: 1, ...MANY, targets: { workerd: 2 } },
+  { name: "busy-object", members: 1, ...BUSY, targets: { workerd: 1.5 } },
   { name: "durable-one-caller", members: 1, ...ONE, method: "steps", targets: {} },
   { name: "durable", members: 1, ...MANY, method: "steps", targets: {} },
   { name: "unkeyed", members: 1, ...MANY, keyed: false, targets: {} },
   { name: "read", members: 1, ...MANY, method: "read", keyed: false, targets: {} },
   { name: "one-caller", members: 3, ...ONE, targets: { Restate: 2 } },
-  { name: "keyed", members: 3, ...MANY, targets: { Restate: 2 } },
+  { name: "keyed", members: 3, ...MANY, targets: { Restate: 3.5, e8df070db: 2.5 } },
+  { name: "real", members: 3, ...MANY, method: "post", hasRule: true, targets: { e8df070db: 2 } },
   { name: "busy-object", members: 3, ...BUSY, targets: { Restate: 2 } },
   {
     name: "workflow",
@@ -73,6 +76,8 @@ export interface Run {
   readonly perSecond: number;
   /** CPU time per call, by the name of the process. */
   readonly cpuMicros: ReadonlyMap<string, number>;
+  /** Calls per second of the CPU time of all processes. */
+  readonly perCpuSecond: number;
   /** Acknowledged writes that the counters do not show. */
   readonly lost: number;
 }
@@ -81,6 +86,7 @@ export interface Run {
 export async function makeCalls(server: Server, load: Load, runSeconds: number): Promise<Calls> {
   const { method, callers, objects } = load;
   const flags = ["-t1", `-c${callers}`, `-d${runSeconds}s`, "--timeout=30s"];
+  for (const header of Object.entries(server.headers)) flags.push("-H", header.join(": "));
   const script = ["-s", join(import.meta.dirname, "load.lua"), server.url];
   const argv = ["wrk", ...flags, ...script, "--", server.pathOf("o%s", method), `${objects}`];
   // Restate refuses a key for a workflow, whose id serves as one.
@@ -109,7 +115,8 @@ export async function makeWholeCalls(server: Server, load: Load, ms: number): Pr
     do {
       const id = randomUUID();
       const path = server.pathOf(`o${objects === 0 ? id : randomInt(objects) + 1}`, method);
-      const headers = keyed === true ? ["idempotency-key", id] : [];
+      const headers = Object.entries(server.headers).flat();
+      if (keyed === true) headers.push("idempotency-key", id);
       if (method === "order") headers.push("content-type", "application/json");
       const body = method === "order" ? '{"number":20}' : null;
       const answer = await pool.request({ method: "POST", path, headers, body });
@@ -136,11 +143,12 @@ export async function runLoad(server: Server, load: Load, runSeconds: number): P
   return {
     perSecond: operations / seconds,
     cpuMicros: new Map(cpu),
+    perCpuSecond: 1e6 / cpu.reduce((sum, [, micros]) => sum + micros, 0),
     lost: counters === 0 ? 0 : Math.max(0, operations - counted),
   };
 }
 
 /** Whether each call of the load increments a counter. */
 export function writesCounters({ method }: Load): boolean {
-  return method === "add" || method === "steps";
+  return method === "add" || method === "steps" || method === "post";
 }

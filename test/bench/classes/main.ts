@@ -7,9 +7,11 @@ import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check } from "#hack/cluster/run.ts";
 import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 import { Reporter } from "#test/bench/odgm/report.ts";
+import { removeBundles } from "#test/bench/odgm/subject.ts";
 import { WRK } from "#test/bench/odgm/surface.ts";
 import { clearAll, scratch } from "#test/conformance/odgm/support/odgm-process.ts";
 import { ROOT } from "#test/integration/cli/project-folder.ts";
+import { start as startLogin } from "#test/support/oidc-provider.ts";
 import { sourcesAt } from "#test/support/release-at.ts";
 
 import { Probes } from "./counts.ts";
@@ -29,7 +31,7 @@ const USAGE = `npm run bench -- classes [OPTIONS]
   --members N        only the servers with 1 or with 3 members (both)
   --rounds N         runs of each server, per load (4)
   --seconds N        length of a run (2)
-  --warm-up N        seconds of calls to each server before the first run of a method (15)
+  --warm-up N        calls to each server before the first run of a method (30000)
   --alone            leaves out workerd and Restate, and installs nothing
 
 The loads are ${LOAD_NAMES.join(", ")}.
@@ -39,6 +41,7 @@ The loads are ${LOAD_NAMES.join(", ")}.
 const GROUPS = [
   { members: 1, ours: oursInDev, peers: [startWorkerd, restateWith(1)] },
   { members: 3, ours: oursOnRaft, peers: [restateWith(3)] },
+  { members: 3, hasRule: true, ours: oursOnRaft, peers: [] },
 ];
 
 const { values } = parseArgs({
@@ -48,7 +51,7 @@ const { values } = parseArgs({
     members: { type: "string" },
     rounds: { type: "string", default: "4" },
     seconds: { type: "string", default: "2" },
-    "warm-up": { type: "string", default: "15" },
+    "warm-up": { type: "string", default: "30000" },
     alone: { type: "boolean", default: false },
     help: { type: "boolean", default: false },
   },
@@ -75,7 +78,7 @@ function chosenLoads(): readonly NamedLoad[] {
 }
 
 async function run(): Promise<void> {
-  const [rounds, seconds, warmUpSeconds] = [count("rounds"), count("seconds"), count("warm-up")];
+  const [rounds, seconds, warmUpCalls] = [count("rounds"), count("seconds"), count("warm-up")];
   const chosen = chosenLoads();
   const { beside, alone } = values;
   await ensureHostPrograms(hostRunner, say, [WRK]);
@@ -87,11 +90,12 @@ async function run(): Promise<void> {
   const versions = alone ? own : { ...own, ...PEER_VERSIONS };
   const reporter = new Reporter({ name: "classes", write: (text) => console.log(text), versions });
   const all: Results[] = [];
-  for (const { members, ours, peers } of GROUPS) {
-    const loads = chosen.filter((load) => load.members === members);
+  for (const { members, hasRule, ours, peers } of GROUPS) {
+    const loads = chosen.filter((load) => load.members === members && load.hasRule === hasRule);
     if (loads.length === 0) continue;
     const probes = new Probes(scratch());
-    const starts = [...roots].map(([name, root]) => ours({ name, root, env: probes.envFor(root) }));
+    const login = hasRule === true ? await startLogin({ audience: "bench" }) : undefined;
+    const starts = [...roots].map(([name, root]) => ours({ name, root, env: probes.env, login }));
     const servers: Server[] = [];
     try {
       for (const start of alone ? starts : [...starts, ...peers]) {
@@ -100,7 +104,7 @@ async function run(): Promise<void> {
       const results = await measure(servers, loads, {
         rounds,
         seconds,
-        warmUpSeconds,
+        warmUpCalls,
         probes,
         say,
       });
@@ -109,6 +113,8 @@ async function run(): Promise<void> {
     } finally {
       await Promise.all(servers.map((server) => server.stop()));
       await clearAll();
+      await login?.stop();
+      removeBundles();
     }
   }
   process.stderr.write(tablesOf(new Map(all.flatMap((results) => [...results]))));

@@ -8,21 +8,24 @@ import { syncBuiltinESMExports } from "node:module";
 import { createServer, Socket } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { pathToFileURL } from "node:url";
 import { GCProfiler, getHeapStatistics, promiseHooks } from "node:v8";
 import { isMainThread } from "node:worker_threads";
 
 import type { Counts, Pass } from "./counts.ts";
 
-/** The functions that turn the state of an object, or a change of it, into bytes or back. */
-const CODECS: readonly (readonly [file: string, name: RegExp])[] = [
-  ["core/grid/store/record.ts", /^(en|de)codeRecord$/],
-  ["core/grid/store/replies.ts", /^encodeObjectResponse$/],
-  ["core/grid/store/requests.ts", /^decodeBatchRequest$/],
-  ["core/grid/store/runner-call.ts", /^(en|de)codeRunner(Call|Answer)$/],
+/**
+ * The functions whose calls are counted. An encoding turns the state of an object, or a change of
+ * it, into bytes or back. The bundler may append a number to a name.
+ */
+const COUNTED: readonly (readonly [file: string, name: RegExp, "encodings" | "records"])[] = [
+  ["core/grid/store/record.ts", /^(en|de)codeRecord\d*$/, "encodings"],
+  ["core/grid/store/replies.ts", /^encodeObjectResponse\d*$/, "encodings"],
+  ["core/grid/store/requests.ts", /^decodeBatchRequest\d*$/, "encodings"],
+  ["core/grid/store/runner-call.ts", /^(en|de)codeRunner(Call|Answer)\d*$/, "encodings"],
+  ["core/grid/store/overlay.ts", /^apply$/, "records"],
 ];
 
-const { BENCH_PROBES: folder = "", BENCH_SOURCES: sources = "" } = process.env;
+const { BENCH_PROBES: folder = "" } = process.env;
 const totals = { bytes: 0, promises: 0, encodings: 0, messages: 0, records: 0, syncs: 0 };
 
 /** Makes each call of a method add one to a total. */
@@ -36,10 +39,7 @@ function countCalls(owner: object, method: string, total: keyof typeof totals): 
 }
 
 /** These hooks leave the optimizing compiler on, so batches keep about their usual size. */
-async function hookWork(): Promise<() => Counts> {
-  const overlay = pathToFileURL(join(sources, "workloads/core/grid/store/overlay.ts"));
-  const { Overlay } = (await import(overlay.href)) as { Overlay: { prototype: object } };
-  countCalls(Overlay.prototype, "apply", "records");
+function hookWork(): () => Counts {
   for (const method of ["_write", "_writev"]) countCalls(Socket.prototype, method, "messages");
   promiseHooks.onInit(() => (totals.promises += 1));
   let collections = new GCProfiler();
@@ -51,9 +51,9 @@ async function hookWork(): Promise<() => Counts> {
     }
     collections = new GCProfiler();
     collections.start();
-    const { promises, messages, records, syncs } = totals;
+    const { promises, messages, syncs } = totals;
     const bytes = freedBytes + getHeapStatistics().used_heap_size;
-    return { bytes, promises, messages, records, syncs };
+    return { bytes, promises, messages, syncs };
   };
 }
 
@@ -65,15 +65,27 @@ async function hookEncodings(): Promise<() => Promise<Counts>> {
   await session.post("Profiler.startPreciseCoverage", { callCount: true });
   return async () => {
     const { result } = await session.post("Profiler.takePreciseCoverage");
-    for (const script of result) totals.encodings += encodingsIn(script);
-    return { encodings: totals.encodings };
+    for (const script of result) countIn(script);
+    return { encodings: totals.encodings, records: totals.records };
   };
 }
 
-function encodingsIn({ url, functions }: Profiler.ScriptCoverage): number {
-  const [, name] = CODECS.find(([file]) => url.endsWith(file)) ?? [];
-  const codecs = functions.filter(({ functionName }) => name?.test(functionName));
-  return codecs.reduce((sum, { ranges }) => sum + (ranges[0]?.count ?? 0), 0);
+function countIn({ url, functions }: Profiler.ScriptCoverage): void {
+  for (const { functionName, ranges } of functions) {
+    const { startOffset = 0, count = 0 } = ranges[0] ?? {};
+    for (const [file, name, total] of COUNTED) {
+      if (name.test(functionName) && sourceAt(url, startOffset).endsWith(file))
+        totals[total] += count;
+    }
+  }
+}
+
+/** The file from which a place of a script comes. In a bundle, a comment names each file. */
+function sourceAt(url: string, offset: number): string {
+  if (!url.endsWith(".mjs")) return url;
+  const bundled = fs.readFileSync(new URL(url), "utf8");
+  const start = bundled.lastIndexOf("\n// ", offset) + 1;
+  return bundled.slice(start, bundled.indexOf("\n", start));
 }
 
 /** Answers the name of a pass with the totals of that pass. The first request sets its hooks. */

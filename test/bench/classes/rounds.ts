@@ -10,7 +10,7 @@ import type { CounterMethod, Server } from "./server.ts";
 export interface RoundOptions {
   readonly rounds: number;
   readonly seconds: number;
-  readonly warmUpSeconds: number;
+  readonly warmUpCalls: number;
   readonly probes: Probes;
   readonly say: Say;
 }
@@ -32,6 +32,9 @@ const LACKED_METHODS: Readonly<Record<string, CounterMethod>> = {
   Restate: "nested",
 };
 const WARM_UP_CALLERS = 32;
+const WARM_UP_TURN_SECONDS = 3;
+/** A call of these methods has three steps, and counts as three calls of the warm-up. */
+const STEP_METHODS: ReadonlySet<CounterMethod> = new Set(["steps", "order", "nested"]);
 const COUNT_MS = 1_000;
 
 /** Measures every load on the servers that have its method. */
@@ -40,17 +43,14 @@ export async function measure(
   loads: readonly NamedLoad[],
   options: RoundOptions,
 ): Promise<Results> {
-  const { warmUpSeconds, say } = options;
+  const { say } = options;
   const results = new Map<NamedLoad, readonly Measured[]>();
   const warm = new Set<string>();
   for (const load of loads) {
     const able = servers.filter(({ name }) => LACKED_METHODS[name] !== load.method);
     // A read runs little code that a write has not run.
     const isWarm = warm.has(load.method) || (load.method === "read" && warm.size > 0);
-    for (const server of isWarm ? [] : able) {
-      say(`warm-up of ${load.method} in ${server.name}`);
-      await makeCalls(server, { ...load, callers: WARM_UP_CALLERS }, warmUpSeconds);
-    }
+    if (!isWarm) await warmUp(able, load, options);
     warm.add(load.method);
     results.set(load, await timeRounds(able, load, options));
   }
@@ -61,6 +61,28 @@ export async function measure(
     }
   }
   return results;
+}
+
+/**
+ * V8 optimizes a function after a number of calls, so the warm-up counts calls. The servers take
+ * turns until the last is warm, because V8 shrinks the heap of an idle process.
+ */
+async function warmUp(
+  servers: readonly Server[],
+  load: NamedLoad,
+  { warmUpCalls, say }: RoundOptions,
+): Promise<void> {
+  const wanted = warmUpCalls / (STEP_METHODS.has(load.method) ? 3 : 1);
+  const made = new Map(servers.map((server) => [server, 0]));
+  while (Math.min(...made.values()) < wanted) {
+    for (const [server, calls] of made) {
+      const seconds = calls < wanted ? WARM_UP_TURN_SECONDS : 1;
+      const turn = await makeCalls(server, { ...load, callers: WARM_UP_CALLERS }, seconds);
+      made.set(server, calls + turn.operations);
+    }
+  }
+  const counts = [...made].map(([{ name }, calls]) => `${calls} calls in ${name}`);
+  say(`warm-up of ${load.method}: ${counts.join(", ")}`);
 }
 
 /** Each round begins with another server. */

@@ -8,11 +8,12 @@ import { cpuSeconds } from "#test/bench/operator/proc.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 /**
- * `add` increments a counter, `steps` does so after three steps, and `read` only reads it. These
- * return its value. `order` is a workflow of three steps, each of which uses the previous result.
- * `nested` is a workflow that calls `add` three times. Both return 45 under their loads.
+ * `add` increments a counter, `steps` does so after three steps, `post` after adding a row, and
+ * `read` only reads it. These return its value. `order` is a workflow of three steps, each of which
+ * uses the previous result. `nested` is a workflow that calls `add` three times. Both return 45
+ * under their loads.
  */
-export type CounterMethod = "add" | "steps" | "read" | "order" | "nested";
+export type CounterMethod = "add" | "steps" | "post" | "read" | "order" | "nested";
 
 /** A process of a server. The figures of processes with the same name are added up. */
 export interface NamedProcess {
@@ -29,6 +30,8 @@ export class Server {
   readonly url: string;
   /** The path of a call. */
   readonly pathOf: (object: string, method: CounterMethod) => string;
+  /** The headers of every call. The code that starts the server may add some. */
+  readonly headers: Record<string, string> = {};
   readonly #children: ChildProcess[] = [];
   readonly #processes: NamedProcess[] = [];
   /** The most recent output of the processes. */
@@ -72,7 +75,10 @@ export class Server {
   }
 
   /** Repeats a request until it succeeds. Throws with the server's output if it never does. */
-  async waitFor(url: string, init: RequestInit = { method: "POST" }): Promise<void> {
+  async waitFor(
+    url: string,
+    init: RequestInit = { method: "POST", headers: this.headers },
+  ): Promise<void> {
     const isUp = async (): Promise<boolean> => {
       const response = await fetch(url, init).catch(() => undefined);
       await response?.arrayBuffer();
@@ -92,7 +98,7 @@ export class Server {
     let sum = 0;
     for (let number = 1; number <= objects; number += 1) {
       const url = this.url + this.pathOf(`o${number}`, "read");
-      const response = await fetch(url, { method: "POST" });
+      const response = await fetch(url, { method: "POST", headers: this.headers });
       const text = await response.text();
       if (!response.ok || !/^\d+$/.test(text))
         throw new Error(`${url}: ${response.status} ${text}`);

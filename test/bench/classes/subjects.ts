@@ -9,6 +9,7 @@ import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check, type Say } from "#hack/cluster/run.ts";
 import { ROOT, writeFiles } from "#test/integration/cli/project-folder.ts";
 import { freePort, freePorts } from "#test/support/free-ports.ts";
+import type { OidcProvider } from "#test/support/oidc-provider.ts";
 
 import { Server } from "./server.ts";
 
@@ -80,6 +81,18 @@ export const OUR_COUNTER_WITH_ORDER = counterWith(`
   }
 `);
 
+/** The source of a class that does what real ones do: it awaits, and stores its caller in a row. */
+export const OUR_COUNTER_WITH_ROWS = `import { Table } from "oaas";
+${counterWith(`
+  posts = new Table<{ by: string | undefined; text: string }>();
+
+  @method()
+  async post() {
+    await this.posts.push({ by: this.caller?.subject, text: "hello" });
+    return ++this.count;
+  }
+`)}`;
+
 /** One version of our server. */
 export interface Ours {
   readonly name: string;
@@ -87,6 +100,8 @@ export interface Ours {
   readonly root: string;
   /** Added to the environment of its processes. */
   readonly env: Readonly<Record<string, string>>;
+  /** The issuer of the callers' tokens, if the class has a rule. */
+  readonly login?: OidcProvider | undefined;
 }
 
 /** `oaas dev`: gateway and data service in one process, the class in another. */

@@ -1,7 +1,7 @@
 // The grid under test: real members on loopback with mutual TLS, started from the same bundle as in
 // the image. Their CPU time and memory are read from the kernel.
 import { readFileSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 
 import { build } from "esbuild";
 
@@ -26,15 +26,18 @@ export function removeBundles(): void {
 }
 
 /** A workload that has an image, named by its folder below `workloads`. */
-type Workload = "odgm" | "gateway" | "sdk/samples/echo";
+type Workload = "odgm" | "gateway" | "runner" | "sdk/samples/echo";
 
-/** Bundles a workload's program as for its image, and returns the path of its main file. */
-export async function bundle(workload: Workload): Promise<string> {
-  const outdir = join(BUNDLES, workload);
+/**
+ * Bundles a workload's program as for its image, and returns the path of its main file. `root` is
+ * that of the repository, or of another commit.
+ */
+export async function bundle(workload: Workload, root = ROOT): Promise<string> {
+  const outdir = join(BUNDLES, root === ROOT ? "" : basename(root), workload);
   await build({
     ...PROGRAM_OPTIONS,
-    absWorkingDir: ROOT,
-    entryPoints: [join(ROOT, "workloads", workload, "main.ts")],
+    absWorkingDir: root,
+    entryPoints: [join(root, "workloads", workload, "main.ts")],
     outdir,
     logLevel: "error",
   });
@@ -42,8 +45,8 @@ export async function bundle(workload: Workload): Promise<string> {
 }
 
 /** Returns the Node flags that the workload's image passes before the program. */
-export function nodeArgs(workload: Workload): readonly string[] {
-  const path = join(ROOT, "workloads", workload, "Dockerfile");
+export function nodeArgs(workload: Workload, root = ROOT): readonly string[] {
+  const path = join(root, "workloads", workload, "Dockerfile");
   const { entrypoint } = parseDockerfile(readFileSync(path, "utf8"), path);
   return entrypoint.slice(1, entrypoint.indexOf(ENTRYPOINT[1]));
 }
