@@ -385,6 +385,8 @@ export class Applier {
         }
       } catch (cause) {
         failure ??= this.#failure({ target }, live, cause, progress, signal);
+        // A finalizer may rely on the order in which the kinds of its children are declared.
+        if (target.name === "" && parent.object.metadata.deletionTimestamp !== undefined) break;
         continue;
       }
       memory.pruned(parent.object.metadata.uid, live);

@@ -52,6 +52,7 @@ const volumeErasure: Invariant<GitWorld> = {
   source: "data is erased only if the object says Delete when it is deleted",
   begin({ sim }, violated) {
     const condemned = new Set<string>();
+    /** The volumes whose map had a PersistentVolume when they were deleted. */
     const mounted = new Set<string>();
     /** The maps that must be gone in the end. */
     const due = new Set<string>();
@@ -63,7 +64,7 @@ const volumeErasure: Invariant<GitWorld> = {
       const id = spec.volumeId ?? metadata.uid;
       const isDelete = spec.deletionPolicy === "Delete";
       if (isDelete) condemned.add(metadata.uid);
-      if (isDeletion && isMounted(sim, id)) mounted.add(id);
+      if (isDeletion && isMounted(sim, id)) mounted.add(metadata.uid);
       if (isDeletion && isDelete && isReady(now)) due.add(id);
       if (!isDelete) due.delete(id);
     });
@@ -75,8 +76,9 @@ const volumeErasure: Invariant<GitWorld> = {
     });
     onChange<RawstorMap>(sim, MAP, ({ now: { metadata, spec }, isDeletion }) => {
       if (!isDeletion) return;
-      if (mounted.has(metadata.name)) violated(`${metadata.name} has a PersistentVolume`);
-      if (!condemned.has(spec.volume?.uid ?? "")) violated(`no user deleted ${metadata.name}`);
+      const owner = spec.volume?.uid ?? "";
+      if (mounted.has(owner)) violated(`${metadata.name} has a PersistentVolume`);
+      if (!condemned.has(owner)) violated(`no user deleted ${metadata.name}`);
     });
     return () => {
       for (const { metadata } of all(sim.server, MAP)) {

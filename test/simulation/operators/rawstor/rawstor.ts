@@ -275,8 +275,11 @@ function isLost({ sim, disks }: RawstorWorld, name: string): boolean {
   const target = one(sim.server, TARGETS, { namespace: "", name });
   if (target === undefined || isReady(target)) return false;
   const key = { namespace: NAMESPACE, name: targetNames(name).identity };
-  const recorded = one(sim.server, KINDS.ConfigMap, key)?.data?.["incarnation"];
-  return recorded !== disks.at(`${PREFIX}/${name}`).superblock?.incarnation;
+  const record = one(sim.server, KINDS.ConfigMap, key);
+  const { superblock } = disks.at(`${PREFIX}/${name}`);
+  // A target that no operator has served yet has no record either.
+  if (record === undefined) return conditionsOf(target).length > 0;
+  return record.data?.["incarnation"] !== superblock?.incarnation;
 }
 
 function isReady(target: object): boolean {

@@ -77,7 +77,9 @@ export class Services {
     );
     for (const { metadata } of all(this.#sim.server, TARGETS)) {
       const { length } = held.filter(({ target }) => target === metadata.name);
-      this.#disks.at(`${PREFIX}/${metadata.name}`).objects = length;
+      const disk = this.#disks.at(`${PREFIX}/${metadata.name}`);
+      // A closed disk takes no new object.
+      disk.objects = disk.closedFor === undefined ? length : Math.min(length, disk.objects);
     }
   }
 
