@@ -46,8 +46,8 @@ export function ostTargetController(defaults: TargetDefaults, port: TargetPort):
     // In the order of deletion. The claim, which its pod keeps alive, marks the target as released.
     children: [
       { kind: KINDS.ConfigMap, namespaces },
-      { kind: KINDS.PersistentVolume },
       { kind: KINDS.PersistentVolumeClaim, namespaces },
+      { kind: KINDS.PersistentVolume },
       { kind: KINDS.Service, namespaces },
       { kind: KINDS.ServiceAccount, namespaces },
       { kind: KINDS.StatefulSet, namespaces },

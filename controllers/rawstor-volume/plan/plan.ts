@@ -446,7 +446,9 @@ function foreign(observed: Observed, defaults: VolumeDefaults): Problem | undefi
   const sizes = [map, ...laterStripes].map((one) => one?.spec.sizeBytes ?? 0);
   const sizeBytes = volumeBytesOf(stripe, sizes);
   if (owner !== undefined && owner.uid !== volume.metadata.uid) {
-    const message = `it is used by RawstorVolume ${owner.namespace}/${owner.name}`;
+    const message =
+      `it is used by RawstorVolume ${owner.namespace}/${owner.name}; ` +
+      "if that has lost its finalizer and is gone, adopt the data under that name";
     return { reason: REASONS.InUse, path: "spec.volumeId", message };
   }
   const obstacle = owner === undefined ? adoptionObstacle(observed, map, defaults) : undefined;

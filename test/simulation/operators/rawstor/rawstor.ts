@@ -274,12 +274,11 @@ function untoldCounts({ sim, disks }: RawstorWorld): readonly string[] {
 function isLost({ sim, disks }: RawstorWorld, name: string): boolean {
   const target = one(sim.server, TARGETS, { namespace: "", name });
   if (target === undefined || isReady(target)) return false;
+  if (target.status?.observedGeneration !== target.metadata.generation) return false;
   const key = { namespace: NAMESPACE, name: targetNames(name).identity };
   const record = one(sim.server, KINDS.ConfigMap, key);
   const { superblock } = disks.at(`${PREFIX}/${name}`);
-  // A target that no operator has served yet has no record either.
-  if (record === undefined) return conditionsOf(target).length > 0;
-  return record.data?.["incarnation"] !== superblock?.incarnation;
+  return record === undefined || record.data?.["incarnation"] !== superblock?.incarnation;
 }
 
 function isReady(target: object): boolean {

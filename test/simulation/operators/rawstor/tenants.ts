@@ -34,6 +34,7 @@ const TARGET_TYPOS: readonly Partial<OstTarget["spec"]>[] = [
   { path: "/var/lib/rawstore/disk" },
   { path: `${PREFIX}/missing` },
 ];
+const OWNER_ADVICE = /it is used by RawstorVolume ([-\w]+)\/([-\w]+);/;
 const ADOPTION_ADVICE = / is kept in RawstorMap ([-\w]+)/;
 
 /** The edits of users. Each returns a description for the trace. */
@@ -161,6 +162,11 @@ export class Tenants {
       const ready = conditionsOf(volume).find(({ type }) => type === "Ready");
       if (metadata.deletionTimestamp !== undefined || !isCurrent) continue;
       const isWrong = ready?.reason === "InUse" || ready?.reason === "NotFound";
+      const [, namespace = "", name] = OWNER_ADVICE.exec(ready?.message ?? "") ?? [];
+      if (name !== undefined && one(server, VOLUME, { namespace, name }) === undefined) {
+        const adopted = { ...(spec.volumeId && { volumeId: spec.volumeId }) };
+        this.#putVolume({ namespace, name }, { deletionPolicy: "Retain", ...adopted }, false);
+      }
       const offered = ADOPTION_ADVICE.exec(ready?.message ?? "")?.[1];
       const volumeId = offered ?? (isWrong ? undefined : spec.volumeId);
       const deletionPolicy = spec.deletionPolicy ?? "Retain";
