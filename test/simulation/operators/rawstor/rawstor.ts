@@ -246,7 +246,7 @@ export function mend(world: RawstorWorld, round: number): readonly string[] {
       if (metadata.annotations?.[ACCEPT_DATA_LOSS] === incarnation) continue;
       sim.server.userPatch(TARGETS, { namespace: "", name }, { metadata: { annotations } });
       done.push(`accept the loss of ${name}`);
-    } else if (round === 6 && isLost(world, name)) {
+    } else if (round >= 6 && isLost(world, name)) {
       // The disk is lost, so the target is deleted, and the next target gets the disk as it is.
       sim.server.userDelete(TARGETS, { namespace: "", name });
       done.push(`give up ${name}`);
