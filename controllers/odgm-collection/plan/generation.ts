@@ -193,6 +193,19 @@ function topologyOf(
   };
 }
 
+/**
+ * A moved member leaves only while its spare is a member. The step of the move was chosen from the
+ * stored record, but the spare's store may have been found empty since.
+ */
+function leavingNow(
+  { move }: Observed,
+  leaving: ReadonlySet<number>,
+  members: readonly FormattedMember[],
+): ReadonlySet<number> {
+  if (members.some(({ ordinal }) => ordinal === move?.marks?.spare)) return leaving;
+  return new Set([...leaving].filter((ordinal) => ordinal !== move?.leaving));
+}
+
 function wantedCollection(
   observed: Observed,
   input: GenerationInput,
@@ -223,7 +236,7 @@ function wantedCollection(
     callFormat: planCallFormat(meta.committed, [askedCallFormat(observed)], observed.members),
     members,
     topology: topologyOf(observed, input, members),
-    leaving,
+    leaving: leavingNow(observed, leaving, members),
     settled: new Set(groups.filter((group) => group.settled).map(({ partition }) => partition)),
     isWell: groups.every(isWhole),
     moving: slotsSeen(observed, meta.committed),

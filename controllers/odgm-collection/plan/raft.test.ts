@@ -480,3 +480,16 @@ describe("the meta group of five members", () => {
     expect(votersOn("aabbc", { committed: three, away: [4] })).toHaveLength(3);
   });
 });
+
+describe("a member that a move is emptying", () => {
+  const move = { marks: { spare: 3 }, needsSpare: true, leaving: 2 };
+  const story: Story = { committed: first(), stores: ["i0", "i1", "i2", "i3"] };
+
+  it("gives its vote to the spare", () => {
+    expect(proposed(plan({ ...observe(story), move }, now)).metaVoters).toEqual([1n, 2n, 4n]);
+  });
+
+  it("keeps its vote if the spare has lost its store before it joined", () => {
+    expect(kinds(plan({ ...observe({ ...story, empty: [3] }), move }, now))).toEqual([]);
+  });
+});
