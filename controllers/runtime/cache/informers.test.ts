@@ -65,6 +65,29 @@ describe("informers", () => {
     await end();
   });
 
+  it("all list again when one sees that the server went back in time", async () => {
+    const { server, informers, clock, end } = setUp();
+    const maps = informers.want({ kind: KINDS.ConfigMap, namespaces: ["a"] });
+    informers.want({ kind: KINDS.Secret });
+    const addSecrets = (prefix: string, count: number) => {
+      for (let index = 0; index < count; index += 1) {
+        server.userApply(KINDS.Secret, { ...map("a", `${prefix}${index}`), kind: "Secret" });
+      }
+    };
+    const backup = server.storage.backup();
+    server.userApply(KINDS.ConfigMap, map("a", "undone"));
+    await clock.advance(1_000);
+    addSecrets("undone-", 10);
+    await clock.advance(1_000);
+    expect(maps.store.size).toBe(1);
+    server.restore(backup, { rewinds: true });
+    // The server passes the last version of the ConfigMaps again, but not that of the Secrets.
+    addSecrets("new-", 3);
+    await clock.advance(10_000);
+    expect(maps.store.size).toBe(0);
+    await end();
+  });
+
   it("of one kind are counted together, until they end", async () => {
     const { server, informers, metrics, clock, end } = setUp();
     const kind = KINDS.ConfigMap;

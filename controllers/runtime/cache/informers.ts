@@ -92,7 +92,7 @@ class SharedInformer implements Informer {
   readonly #count: Gauge.Internal<"kind">;
   readonly #installListeners: (() => void)[] = [];
 
-  constructor(request: InformerRequest, options: InformersOptions) {
+  constructor(request: InformerRequest, options: InformersOptions, onRewound: () => void) {
     this.kind = request.kind;
     this.labelSelector = request.labelSelector ?? "";
     this.metadataOnly = request.metadataOnly ?? false;
@@ -125,6 +125,7 @@ class SharedInformer implements Informer {
           isDeleted: async (signal) => (await options.isDeleted?.(namespace, signal)) ?? false,
           onInstalledChange: () => this.#installListeners.forEach((listener) => listener()),
           onHealthChange: () => options.onHealthChange?.(),
+          onRewound,
           ...(silenceMs === undefined ? {} : { silenceMs }),
         }),
     );
@@ -208,7 +209,7 @@ export class Informers {
     const key = [id, labelSelector, fieldSelector, namespaces, metadataOnly, shape].join("|");
     let informer = this.#shared.get(key);
     if (informer === undefined) {
-      informer = new SharedInformer(request, this.#options);
+      informer = new SharedInformer(request, this.#options, () => this.#doubtAll());
       this.#shared.set(key, informer);
       this.#byKind.set(id, [...this.#of(request.kind), informer]);
       if (this.#signal !== undefined) this.#run(informer, this.#signal);
@@ -247,6 +248,13 @@ export class Informers {
   /** Marks the caches of this kind as wrong about a namespace, which makes them relist. */
   doubt(kind: KindId, namespace: string): void {
     for (const informer of this.#of(kind)) informer.store.doubt(namespace);
+  }
+
+  /** A kind whose watch reconnects late may find that the server has passed its version again. */
+  #doubtAll(): void {
+    for (const { store, namespaces } of this.#shared.values()) {
+      for (const namespace of namespaces.length === 0 ? [""] : namespaces) store.doubt(namespace);
+    }
   }
 
   /** Numbers transform functions in order of first use, so that they can be part of a cache key. */

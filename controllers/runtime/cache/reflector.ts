@@ -44,6 +44,8 @@ export interface ReflectorOptions {
   readonly onInstalledChange?: () => void;
   /** Called when {@link Reflector.synced} or {@link Reflector.failure} may have changed. */
   readonly onHealthChange?: () => void;
+  /** Called when the server's version has gone back, which makes the cache of every kind suspect. */
+  readonly onRewound?: () => void;
 }
 
 const BACKOFF = { baseMs: 800, maxMs: 30_000 };
@@ -92,8 +94,8 @@ interface Collecting {
  * - After a broken stream, the server may have been restored from an etcd backup. It accepts a
  *   watch from a version that it has not reached and sends nothing, so the reflector checks the
  *   server's version first. If the server has already reused those versions, the restore is
- *   detected by one of our writes that the watch never reported, by children that are garbage
- *   collected right after creation, or by the hourly list.
+ *   detected by the reflector of another kind, by one of our writes that the watch never reported,
+ *   by children that are garbage collected right after creation, or by the hourly list.
  * Source: docs/design/control-plane.md.
  *
  * Lists request the most recent state (no resourceVersion), so a lagging server cannot take the
@@ -252,6 +254,7 @@ export class Reflector {
     const { resourceVersion } = parseList(response.body);
     const order = compareVersions(resourceVersion, this.#version);
     if (order !== undefined && order < 0) {
+      this.#options.onRewound?.();
       throw new RelistNeeded("rewound", `the server is at ${resourceVersion} again`);
     }
     this.#isBroken = false;
