@@ -33,7 +33,7 @@ export interface TargetPort {
   restartPod(pod: Omit<RestartPod, "kind">): Promise<void>;
   /** Deletes the claim. Rejects if it has changed. */
   dropClaim(claim: DropClaim): Promise<void>;
-  /** Sets the labels that the disruption budgets select by. A pod that is gone is no failure. */
+  /** Sets the labels that the disruption budgets select by. Rejects after a conflict. */
   protectPod(pod: ProtectPod): Promise<void>;
   /**
    * Durably closes the program's disk to new objects, or reopens it. The status is then polled at

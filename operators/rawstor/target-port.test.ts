@@ -51,6 +51,7 @@ function setUp(options: { readonly answerMs?: number; readonly conflict?: boolea
   let asked = 0;
   const woken: string[] = [];
   const client = {
+    apply: () => Promise.reject(new ApiError({ status: 409, body: undefined, what: "PATCH" })),
     delete: () =>
       conflict
         ? Promise.reject(new ApiError({ status: 409, body: undefined, what: "DELETE" }))
@@ -144,6 +145,16 @@ describe("a pod that is restarted", () => {
     const { port, stop } = setUp({ conflict: true });
     await port.restartPod(POD);
     expect(port.restarted(POD)).toBe(false);
+    stop();
+  });
+});
+
+describe("labels of a pod that meet a conflict", () => {
+  it("fail the pass, because no event may follow", async () => {
+    const { port, stop } = setUp();
+    const labels = { isProtected: true, isVacated: false, vacatedPods: "" };
+    const call = port.protectPod({ kind: "protect-pod", ...POD, ...labels });
+    await expect(call).rejects.toMatchObject({ status: 409 });
     stop();
   });
 });

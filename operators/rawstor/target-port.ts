@@ -169,8 +169,8 @@ export class OperatorTargetPort implements TargetPort {
         expect: { uid },
       });
     } catch (cause: unknown) {
-      // The pod is gone; its successor wakes the target.
-      if (!isStatus(cause, 409) && !isStatus(cause, 422)) throw cause;
+      // The pod is gone, and its successor wakes the target. A 409 may be transient, so retry it.
+      if (!isStatus(cause, 422)) throw cause;
     }
   }
 
