@@ -225,7 +225,9 @@ function renderMedium(context: Context): readonly TargetChild[] {
       ...(local === undefined ? {} : { volumeName: names.volume }),
     },
   };
-  if (local === undefined) return [{ object: claim, ownership: "Label", prune: "Keep" }];
+  // A pod without its claim is taken for one that has outlived it, and makes the plan start over.
+  const claimed: TargetChild = { object: claim, ownership: "Label", prerequisite: true };
+  if (local === undefined) return [{ ...claimed, prune: "Keep" }];
   const volume: Rendered<PersistentVolume> = {
     apiVersion: "v1",
     kind: "PersistentVolume",
@@ -265,10 +267,7 @@ function renderMedium(context: Context): readonly TargetChild[] {
   };
   // The claim is deleted before the volume, so that the volume's protection finalizer does not
   // block.
-  return [
-    { object: volume, ownership: "Label" },
-    { object: claim, ownership: "Label" },
-  ];
+  return [{ object: volume, ownership: "Label" }, claimed];
 }
 
 /** The folder or device of the target's local PersistentVolume; undefined if it has a claim. */

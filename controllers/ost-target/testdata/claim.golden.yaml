@@ -61,6 +61,7 @@ object:
     volumeMode: Filesystem
     storageClassName: fast
 ownership: Label
+prerequisite: true
 prune: Keep
 ---
 object:

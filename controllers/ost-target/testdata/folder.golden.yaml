@@ -101,6 +101,7 @@ object:
     storageClassName: ""
     volumeName: disk-a-58c3b672
 ownership: Label
+prerequisite: true
 ---
 object:
   apiVersion: v1
