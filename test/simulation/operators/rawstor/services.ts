@@ -51,12 +51,14 @@ export class Services {
     }
     if (!current.every((copy) => this.#serves(copy))) return;
     if (epoch === 0) {
-      if (sizeBytes < 2 ** 29) patch({ spec: { epoch: 1 } });
+      const isPlaced = sizeBytes < 2 ** 29 && current.every((copy) => this.#isOpen(copy));
+      if (isPlaced) patch({ spec: { epoch: 1 } });
       return;
     }
     const next = copies.flatMap((copy): MapCopy[] => {
       if (!this.#serves(copy, copy.retiring === true)) return [copy];
-      if (copy.retiring !== true) return [{ ...copy, state: "Current" }];
+      if (copy.retiring !== true)
+        return [this.#isOpen(copy) ? { ...copy, state: "Current" } : copy];
       if (copy.state === "Out") return [];
       return current.some(({ retiring }) => retiring !== true)
         ? [{ ...copy, state: "Out" }]
@@ -71,6 +73,11 @@ export class Services {
     return target === undefined ? ifGone : servingConditionOf(target)?.status === "True";
   }
 
+  /** A closed disk takes no new object. */
+  #isOpen({ target }: MapCopy): boolean {
+    return this.#disks.at(`${PREFIX}/${target}`).closedFor === undefined;
+  }
+
   #countObjects(): void {
     const held = all(this.#sim.server, MAP).flatMap(({ spec }) =>
       spec.epoch === 0 ? [] : spec.copies,
@@ -78,7 +85,6 @@ export class Services {
     for (const { metadata } of all(this.#sim.server, TARGETS)) {
       const { length } = held.filter(({ target }) => target === metadata.name);
       const disk = this.#disks.at(`${PREFIX}/${metadata.name}`);
-      // A closed disk takes no new object.
       disk.objects = disk.closedFor === undefined ? length : Math.min(length, disk.objects);
     }
   }
