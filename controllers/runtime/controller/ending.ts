@@ -248,9 +248,13 @@ function workOf(verdict: Finalization<unknown>): Work {
   return { calls, wanted: calls.length === 0 ? verdict : verdict.children };
 }
 
-/** True if the object stays: for finalizers, a Pod's grace period or a Namespace's content. */
+/**
+ * True if the object stays: for finalizers, a Pod's grace period or a Namespace's content, or
+ * because a restore of the API server has undone its deletion.
+ */
 function isLingering({ apiVersion, kind, metadata }: Live): boolean {
   const { finalizers = [], deletionGracePeriodSeconds = 0 } = metadata;
+  if (metadata.deletionTimestamp === undefined) return true;
   const isNamespace = apiVersion === "v1" && kind === "Namespace";
   return finalizers.length > 0 || deletionGracePeriodSeconds > 0 || isNamespace;
 }

@@ -213,6 +213,28 @@ describe("a watch", () => {
 });
 
 describe("a finalizer", () => {
+  it("returns to an object whose deletion a restore undoes during its removal", async () => {
+    const world = widgetWorld();
+    const { server, clock } = world;
+    const finalize = () => ({ kind: "done", children: [] }) as const;
+    const name = "example.io/end";
+    const finalizer = { name, timeoutMs: 60_000, escapeAnnotation: "example.io/skip", finalize };
+    server.userApply(WIDGET, widget("w", { text: "a" }));
+    running = world.start({}, { finalizer });
+    await clock.advance(1_000);
+    const backup = server.storage.backup();
+    server.intercept = ({ method, path }) => {
+      if (method !== "PATCH" || !path.endsWith("/widgets/w")) return undefined;
+      server.intercept = () => undefined;
+      server.restore(backup);
+      // The caches list again first.
+      return { kind: "delay", until: new Promise((resolve) => clock.schedule(5_000, resolve)) };
+    };
+    server.userDelete(WIDGET, inShop("w"));
+    await clock.advance(60_000);
+    expect(server.read(WIDGET, inShop("w"))?.metadata.finalizers).toEqual([name]);
+  });
+
   it("takes children along that nobody else collects", async () => {
     const world = widgetWorld();
     world.server.userApply(WIDGET, widget("w", { text: "a" }));
