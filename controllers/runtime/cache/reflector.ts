@@ -44,7 +44,7 @@ export interface ReflectorOptions {
   readonly onInstalledChange?: () => void;
   /** Called when {@link Reflector.synced} or {@link Reflector.failure} may have changed. */
   readonly onHealthChange?: () => void;
-  /** Called when the server's version has gone back, which makes the cache of every kind suspect. */
+  /** Called when the server's version has gone back, which makes all other caches suspect. */
   readonly onRewound?: () => void;
 }
 

@@ -229,8 +229,8 @@ export const CACHE_MUTANTS: readonly Mutant[] = [
     id: "past-server-followed",
     breaks: "the watch goes on from a version that the restored server has not reached again",
     file: REFLECTOR,
-    find: "    if (order !== undefined && order < 0) {\n      throw new RelistNeeded(",
-    replace: "    if (order !== undefined && order > 0) {\n      throw new RelistNeeded(",
+    find: "    if (order !== undefined && order < 0) {\n      this.#options.onRewound",
+    replace: "    if (order !== undefined && order > 0) {\n      this.#options.onRewound",
     killers: [
       inReflector(
         "a reflector sees that the server went back in time and counts on (streaming lists: true)",
