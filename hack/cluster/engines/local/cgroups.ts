@@ -61,6 +61,17 @@ export function createCgroup(host: CgroupHost, path: string): void {
   }
 }
 
+/**
+ * Gives the group the CPU share of `count` ordinary groups. The kernel gives each session of the
+ * host one such share, whatever its nice level, so one busy test process would get as much time as
+ * all nodes together. Pods with small requests, such as the operator, then stall for seconds.
+ */
+export function weighCgroup(host: CgroupHost, path: string, count: number): void {
+  const [name, ordinary] = host.version === 1 ? ["cpu.shares", 1024] : ["cpu.weight", 100];
+  const files = host.roots.map((root) => join(root, path, name));
+  for (const file of files.filter(existsSync)) writeFileSync(file, String(ordinary * count));
+}
+
 /** The files into which a process writes its pid to enter `path`/system. */
 export function systemProcsFiles(host: CgroupHost, path: string): readonly string[] {
   return host.roots.map((root) => join(root, path, "system", "cgroup.procs"));

@@ -17,7 +17,7 @@ import type { DiskSpec } from "../../engine.ts";
 import { check, ClusterError } from "../../run.ts";
 import type { CommandOptions, CommandResult, CommandRunner } from "../../run.ts";
 import { waitFor } from "../../wait.ts";
-import { cgroupHost, createCgroup, killCgroup, systemProcsFiles } from "./cgroups.ts";
+import { cgroupHost, createCgroup, killCgroup, systemProcsFiles, weighCgroup } from "./cgroups.ts";
 import { runtimeRefusal } from "./container-runtime.ts";
 import type { ClusterLayout, NodeLayout } from "./layout.ts";
 import { createNodeNetwork, removeNodeNetwork } from "./network.ts";
@@ -87,6 +87,7 @@ export async function prepareNode(
 export async function bootNode(context: NodeContext): Promise<void> {
   const { runner, layout, node } = context;
   createCgroup(cgroupHost(), node.cgroup);
+  weighCgroup(cgroupHost(), layout.cgroup, layout.nodes.length);
   await createNodeNetwork(runner, layout, node);
   const home = join(node.folder, "lib", "oaas-node");
   rmSync(join(home, "booted"), { force: true });
