@@ -217,7 +217,10 @@ export class Applier {
   async #isDeletedUnseen({ kind, object }: Parent, signal: AbortSignal): Promise<boolean> {
     const own = this.#options.targets.get("");
     if (own === undefined || object.metadata.deletionTimestamp !== undefined) return false;
-    const live = await own.client.get(kind, keyOf(object), { signal, metadataOnly: true });
+    // A controller may always list its own kind, but not always get it.
+    const { namespace, name } = keyOf(object);
+    const only = { namespace, fieldSelector: `metadata.name=${name}`, metadataOnly: true, signal };
+    const [live] = await own.client.list(kind, only);
     return live?.metadata.uid !== object.metadata.uid || "deletionTimestamp" in live.metadata;
   }
 

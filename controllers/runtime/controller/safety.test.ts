@@ -80,6 +80,16 @@ describe("a child that goes", () => {
     },
   );
 
+  it("is created, if of our own kinds, without the right to get its parent", async () => {
+    const world = widgetWorld();
+    world.server.intercept = ({ method, path }) =>
+      method === "GET" && path.endsWith("/widgets/w") ? { kind: "answer", status: 403 } : undefined;
+    world.server.userApply(WIDGET, widget("w", { text: "a" }));
+    running = world.start({}, { children: [{ kind: KINDS.ConfigMap, dryRun: true }] });
+    await world.clock.advance(1_000);
+    expect(world.server.read(KINDS.ConfigMap, map)).toBeDefined();
+  });
+
   it("is waited for and made anew", async () => {
     const world = widgetWorld();
     world.server.userApply(WIDGET, widget("w", { text: "a" }));
