@@ -1,4 +1,6 @@
 // Serves functions: gRPC `oprc.OprcFunction` on one port, a handler per function name.
+import { randomUUID } from "node:crypto";
+
 import { create, fromBinary } from "@bufbuild/protobuf";
 
 import { ANY_HOST, errorMessage, type Logger } from "#api/base/index.ts";
@@ -9,6 +11,7 @@ import { HELD_UP_HEADER } from "#api/workload/oaas/calls/suspects.ts";
 import {
   FUNCTION_PORTS,
   parseRevision,
+  PROCESS_HEADER,
   REVISION_HEADER,
 } from "#api/workload/oaas/programs/function.ts";
 import {
@@ -293,7 +296,7 @@ export async function serveFunctions(
     {
       listen: socket === undefined ? listen : { handle: socket },
       incoming: functionLimits(),
-      headers: revision === "" ? undefined : [REVISION_HEADER, revision],
+      headers: headersOf(revision, runner),
       ...(options.maxMessageBytes === undefined
         ? {}
         : { maxMessageBytes: options.maxMessageBytes }),
@@ -320,4 +323,11 @@ export async function serveFunctions(
   );
   watcher?.serving(started);
   return started;
+}
+
+/** The headers of every response. */
+function headersOf(revision: string, runner: RunnerOptions | undefined): string[] | undefined {
+  const headers = revision === "" ? [] : [REVISION_HEADER, revision];
+  if (runner !== undefined) headers.push(PROCESS_HEADER, randomUUID());
+  return headers.length === 0 ? undefined : headers;
 }

@@ -381,6 +381,53 @@ describe("FunctionPool", () => {
   });
 });
 
+it("sends the calls of each runner over one connection, and gives each runner its share", async () => {
+  start({});
+  const served = [0, 0];
+  const runners = await Promise.all(
+    served.map((_, at) => {
+      const held = (): Promise<object> => {
+        served[at] = (served[at] ?? 0) + 1;
+        return new Promise((resolve) => gates.push(() => resolve({})));
+      };
+      const runner = { isIsolated: true };
+      return serveFunctions({ held }, { host: "127.0.0.1", port: 0, log: silentLogger, runner });
+    }),
+  );
+  // The Service gives the second runner, a canary, only one of twenty connections.
+  const used = new Set<Socket>();
+  const service = createServer((socket) => {
+    accepted += 1;
+    const inner = connect(runners[Number(accepted === 7)]?.port ?? 0, "127.0.0.1");
+    for (const each of [socket, inner]) open.add(each.on("error", () => each.destroy()));
+    socket.pipe(inner).pipe(socket);
+    socket.on("data", (data) => void (data.includes("again") && used.add(socket)));
+  });
+  await once(service.listen(0, "127.0.0.1"), "listening");
+  const url = `http://127.0.0.1:${(service.address() as AddressInfo).port}`;
+  const makeCalls = async (clsId: string): Promise<void> => {
+    const asked = create(InvocationRequestSchema, { clsId, fnId: "held" });
+    const more = { url, request: toBinary(InvocationRequestSchema, asked) };
+    const calls = Array.from({ length: 20 }, () => call(more));
+    await arrived(20);
+    for (const gate of gates.splice(0)) gate();
+    await Promise.all(calls);
+  };
+  try {
+    await makeCalls("first");
+    expect(served).toEqual([19, 1]);
+    await makeCalls("again");
+    expect({ served, accepted, used: used.size }).toEqual({
+      served: [29, 11],
+      accepted: 20,
+      used: 2,
+    });
+  } finally {
+    service.close();
+    await Promise.all(runners.map((runner) => runner.close(0)));
+  }
+});
+
 it("calls of a method avoid a runner that answers no PING or accepts no connection", async () => {
   start({});
   const method = { subject: { request, revision: "", isMethod: true } };

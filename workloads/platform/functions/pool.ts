@@ -1,5 +1,6 @@
 // Calls of functions at their Service. Kubernetes balances connections, not calls, so each URL gets
 // up to one connection per concurrent call; fast calls share a few, which batches their writes.
+// The calls of one runner share a single connection, however slow they are (places.ts).
 // Connections are replaced in turn, so that new replicas and canaries get their share; no call is
 // cut for it. No retries: only the caller knows which calls are safe to repeat, and it learns
 // whether the call may have been sent. Only a call that waits for a first pod is sent again here.
@@ -23,6 +24,7 @@ import { functionFailure } from "./failure.ts";
 import { HttpCalls } from "./http-calls.ts";
 import { Line, WAITING_SHARE } from "./line.ts";
 import { Liveness, PING_MS } from "./liveness.ts";
+import { leastBusy, markSpares, type Place } from "./places.ts";
 import { Suspects, type WatchedCall } from "./suspects.ts";
 import { FunctionUse } from "./use.ts";
 import { WaitingRoom } from "./waiting-room.ts";
@@ -93,11 +95,6 @@ export const FUNCTION_POOL_LIMITS: FunctionPoolLimits = {
   idleMaxMs: 300_000,
   callsMax: 65_536,
 };
-
-interface Place {
-  readonly connection: ClientConnection;
-  readonly retireAtMs: number;
-}
 
 interface Upstream {
   readonly address: string;
@@ -448,19 +445,16 @@ export class FunctionPool {
     retire(upstream, nowMs);
     const chosen = upstream.liveness.choose(upstream.places);
     if (chosen instanceof ClientConnection) return chosen;
-    let best: ClientConnection | undefined;
-    for (const { connection } of upstream.places) {
-      if (best === undefined || connection.inflight < best.inflight) best = connection;
-    }
-    const { places, limits, callMs } = upstream;
-    const isFast = callMs < FAST_CALL_MS && places.length >= FAST_CONNECTIONS_MAX;
-    const isNeeded = chosen === "new" || (best?.inflight !== 0 && !isFast);
+    const { places, limits, callMs, inflight } = upstream;
+    const best = leastBusy(places);
+    const isEnough = places.length >= (callMs < FAST_CALL_MS ? FAST_CONNECTIONS_MAX : inflight);
+    const isNeeded = chosen === "new" || (best?.inflight !== 0 && !isEnough);
     if (best !== undefined && !(isNeeded && places.length < limits.connectionsMax)) return best;
     const connection = this.#connect(upstream);
     // Retirement is spread over a third of the maximum age, so that connections do not all close at
     // once.
     const retireAtMs = nowMs + upstream.limits.ageMaxMs * (0.67 + Math.random() / 3);
-    upstream.places.push({ connection, retireAtMs });
+    upstream.places.push({ connection, retireAtMs, process: undefined, isSpare: false });
     return connection;
   }
 
@@ -530,6 +524,7 @@ function retire(upstream: Upstream, nowMs: number): void {
   }
   for (const place of upstream.places) if (isOver(place)) place.connection.close();
   upstream.places = upstream.places.filter((place) => !isOver(place));
+  markSpares(upstream.places);
 }
 
 function failureOf(cause: unknown): GrpcFailure {

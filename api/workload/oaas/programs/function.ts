@@ -27,6 +27,12 @@ export const FUNCTION_ENV = {
  */
 export const REVISION_HEADER = "oaas-revision";
 
+/**
+ * The response header in which a runner names its process with a random text. By it, a caller sees
+ * which of its connections lead to the same pod.
+ */
+export const PROCESS_HEADER = "oaas-process";
+
 /** Reads a revision. Returns the empty text, which means unknown, if it is absent or malformed. */
 export function parseRevision(text = ""): string {
   return /^[\w.-]{1,63}$/.test(text) ? text : "";
