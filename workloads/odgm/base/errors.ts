@@ -7,9 +7,16 @@ import { StoreError } from "#workloads/core/grid/store/index.ts";
 
 export type { Reason };
 
-/** Creates a failure with this reason and the corresponding gRPC status. */
+/**
+ * Creates a failure with this reason and the corresponding gRPC status. A refusal is an expected
+ * outcome, such as NO_OBJECT at each first call, so it goes without the cost of a stack.
+ */
 export function refuse(reason: Reason, message: string, fields?: FailureFields): GrpcFailure {
-  return new GrpcFailure(REASON_ROWS[reason].code, reason, message, fields);
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  const failure = new GrpcFailure(REASON_ROWS[reason].code, reason, message, fields);
+  Error.stackTraceLimit = stackTraceLimit;
+  return failure;
 }
 
 /** The failure of a call whose time is up. */

@@ -108,7 +108,9 @@ export class Applier {
     const { machine, storage } = this.replica;
     const { state } = storage;
     if (!state.isPreparing) {
-      const ranges = commands.flatMap((data) => machine.removedBy?.({ data, timeMs }, state) ?? []);
+      const ranges = commands.flatMap(
+        (data, position) => machine.removedBy?.({ data, position, timeMs }, state) ?? [],
+      );
       if (ranges.length === 0) return true;
       state.expectRemovals(ranges);
     }

@@ -77,7 +77,7 @@ export interface GroupMachine {
    * without blocking the event loop. Changes nothing. A wrong prediction only costs time.
    */
   removedBy?(
-    command: Pick<GroupCommand, "data" | "timeMs">,
+    command: Pick<GroupCommand, "data" | "position" | "timeMs">,
     state: GroupReader,
   ): readonly StoreRange[];
   /** Returns a few bytes, such as counters, to store with the state. Called before each commit. */

@@ -12,6 +12,7 @@ export class StateDigest {
   private readonly hasher: Hasher;
   /** A scratch buffer for the bytes that are hashed. No reference to it is kept. */
   private scratch = new Uint8Array(1024);
+  private view = new DataView(this.scratch.buffer);
 
   constructor(hasher: Hasher, start: { readonly bytes: number; readonly digest: bigint }) {
     this.hasher = hasher;
@@ -38,10 +39,13 @@ export class StateDigest {
 
   private hash(key: Uint8Array, value: Uint8Array): bigint {
     const length = 2 + key.byteLength + value.byteLength;
-    if (length > this.scratch.byteLength) this.scratch = new Uint8Array(2 * length);
+    if (length > this.scratch.byteLength) {
+      this.scratch = new Uint8Array(2 * length);
+      this.view = new DataView(this.scratch.buffer);
+    }
     const hashed = this.scratch;
     hashed.set(key, 2);
-    const view = new DataView(hashed.buffer);
+    const { view } = this;
     view.setUint16(0, key.byteLength);
     // This overwrites the key's prefix, which differs between replicas.
     view.setUint32(2, value.byteLength);

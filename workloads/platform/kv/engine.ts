@@ -89,6 +89,11 @@ export class LogEngine implements KvEngine {
   readonly #maintenance = new SerialQueue();
   #isMaintaining = false;
   readonly #gaps = new Gaps();
+  /**
+   * Keys that `#read` has lately not found in any layer. One call asks for the same few of them
+   * several times. A key leaves when a frame sets it, which is the only way for it to get a value.
+   */
+  readonly #absent = new Set<string>();
   readonly #pins: Pins;
   readonly #snapshots = new SerialQueue();
   readonly #restoring = new SerialQueue();
@@ -354,7 +359,9 @@ export class LogEngine implements KvEngine {
     if (commits.some(({ sync }) => sync)) await this.#sync();
     for (const record of records) {
       const text = this.#active.apply(record);
-      if (record.sealed !== undefined) this.#gaps.noteSet(text);
+      if (record.sealed === undefined) continue;
+      this.#gaps.noteSet(text);
+      this.#absent.delete(text);
     }
     this.#pace(records.length);
     this.#inflight = [];
@@ -483,15 +490,16 @@ export class LogEngine implements KvEngine {
   }
 
   #read(key: Uint8Array): ReturnType<typeof readSealed> | undefined {
-    if (this.#active.size > 0 || this.#frozen.length > 0) {
-      const text = byteText(key);
-      let record = this.#active.get(text);
-      for (const { overlay } of this.#frozen) record ??= overlay.get(text);
-      if (record?.sealed !== undefined) return readSealed(record.sealed);
-      if (record !== undefined) return undefined;
-    }
+    const text = byteText(key);
+    if (this.#absent.has(text)) return undefined;
+    let record = this.#active.get(text);
+    for (const { overlay } of this.#frozen) record ??= overlay.get(text);
+    if (record !== undefined) return record.sealed && readSealed(record.sealed);
     const sealed = this.#parts.checkpoint.get(key);
-    return sealed === undefined ? undefined : this.#unseal({ key, sealed });
+    if (sealed !== undefined) return this.#unseal({ key, sealed });
+    if (this.#absent.size >= ABSENT_KEYS_MAX) this.#absent.clear();
+    this.#absent.add(text);
+    return undefined;
   }
 
   #unseal({ key, sealed }: { readonly key: Uint8Array; readonly sealed: Uint8Array }) {
@@ -547,6 +555,8 @@ export class LogEngine implements KvEngine {
   }
 }
 
+/** The most keys that the engine remembers as absent. */
+const ABSENT_KEYS_MAX = 2_048;
 /** Sizes of the first page of a scan, which is often the only one, and of the largest page. */
 const FIRST_PAGE = 16;
 const LAST_PAGE = 256;

@@ -7,7 +7,7 @@
 // The last three fields belong to a pending call of a durable function. Its state has DURABLE_FLAG,
 // which older releases reject. The fields of details.ts can follow, and add DETAILS_FLAG. Those of
 // call format 3 also add THIRD_FORMAT_FLAG, so that moves and backups need not decode the record.
-import { assert } from "#api/base/index.ts";
+import { assert, shortLivedCopy } from "#api/base/index.ts";
 import {
   CALL_FORMAT,
   FIRST_CALL_FORMAT,
@@ -270,7 +270,7 @@ export function readResult(reader: ByteReader): InvocationResult | undefined {
   const kind = RESULTS[reader.byte()];
   switch (kind) {
     case "answered":
-      return { kind, response: reader.bytes(reader.remaining).slice() };
+      return { kind, response: shortLivedCopy(reader.bytes(reader.remaining)) };
     case "too-large":
       return { kind, bytes: reader.varint() };
     case "failed": {

@@ -45,7 +45,9 @@ export class ByteWriter {
 
   /** Seven bits per byte, lowest first; `value` is an integer in 0..2^53-1. */
   varint(value: number): void {
-    assert(Number.isSafeInteger(value) && value >= 0, `${value} is not an unsigned 53-bit number`);
+    // The message is built only if it is needed, because this is the most frequent call of a write.
+    if (!Number.isSafeInteger(value) || value < 0)
+      assert(false, `${value} is not an unsigned 53-bit number`);
     this.reserve(VARINT_BYTES_MAX);
     let rest = value;
     while (rest >= 0x80) {

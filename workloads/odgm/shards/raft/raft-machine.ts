@@ -50,7 +50,13 @@ import type {
   PartitionOutcome,
   WriteCommand,
 } from "./raft-commands.ts";
-import { decodeCommand, decodeOutcome, encodeOutcome, termsOf } from "./raft-commands.ts";
+import {
+  decodeCommand,
+  decodeOutcome,
+  encodeOutcome,
+  isMutationCommand,
+  termsOf,
+} from "./raft-commands.ts";
 import { MachineEvents, unwrapCommand } from "./raft-events.ts";
 import {
   answerKey,
@@ -100,6 +106,8 @@ export class RaftMachine implements GroupMachine {
   scrubbedIndex = 0;
   private readonly keyTtlMs: number;
   private readonly sessions: SessionTable;
+  /** The commands of the next entry, by position. `removedBy` decodes them, and `apply` takes them. */
+  private readonly decoded: ({ data: Uint8Array; asked: PartitionCommand } | undefined)[] = [];
   private state: GroupWriter | undefined;
   private count = 0;
   private timeMs = 0;
@@ -172,10 +180,14 @@ export class RaftMachine implements GroupMachine {
   }
 
   removedBy(
-    command: Pick<GroupCommand, "data" | "timeMs">,
+    { data, position, timeMs }: Pick<GroupCommand, "data" | "position" | "timeMs">,
     state: GroupReader,
   ): readonly StoreRange[] {
-    return rangesRemovedBy(command, state, this.moves);
+    const unwrapped = unwrapCommand(data);
+    if (unwrapped.kind === "outbox" || isMutationCommand(unwrapped.data)) return [];
+    const asked = decodeCommand(unwrapped.data);
+    this.decoded[position] = { data, asked };
+    return rangesRemovedBy(asked, timeMs, state, this.moves);
   }
 
   apply(command: GroupCommand, state: GroupWriter): Uint8Array {
@@ -190,7 +202,9 @@ export class RaftMachine implements GroupMachine {
       this.events.run(event, command, this.recordWriter(state));
       return DONE;
     }
-    const asked = decodeCommand(unwrapped.data);
+    const ahead = this.decoded[command.position];
+    this.decoded[command.position] = undefined;
+    const asked = ahead?.data === command.data ? ahead.asked : decodeCommand(unwrapped.data);
     if (this.timeMs > 0 || isTimed(asked)) this.timeMs = Math.max(this.timeMs, timeMs);
     switch (asked.kind) {
       case "write":

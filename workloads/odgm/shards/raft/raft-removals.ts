@@ -3,12 +3,11 @@ import type { SlotMoves } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectWrite, StoreRange } from "#workloads/core/grid/store/index.ts";
 import { entryRange, objectRange, recordAsOf } from "#workloads/core/grid/store/index.ts";
 
-import type { GroupCommand, GroupReader } from "../../raft/group.ts";
+import type { GroupReader } from "../../raft/group.ts";
 import { writesOf } from "../erasure.ts";
 import { dueObjects } from "../expiry.ts";
 import { objectReader } from "../objects.ts";
-import { decodeCommand, isMutationCommand, type PartitionCommand } from "./raft-commands.ts";
-import { unwrapCommand } from "./raft-events.ts";
+import type { PartitionCommand } from "./raft-commands.ts";
 
 /** Objects with at most this many entries are removed without preparation. */
 const SMALL_ENTRIES_MAX = 32;
@@ -16,13 +15,11 @@ const NONE: readonly never[] = [];
 
 /** The ranges that the command will clear if it succeeds. */
 export function rangesRemovedBy(
-  { data, timeMs }: Pick<GroupCommand, "data" | "timeMs">,
+  command: PartitionCommand,
+  timeMs: number,
   state: GroupReader,
   moves: SlotMoves,
 ): readonly StoreRange[] {
-  const unwrapped = unwrapCommand(data);
-  if (unwrapped.kind === "outbox" || isMutationCommand(unwrapped.data)) return NONE;
-  const command = decodeCommand(unwrapped.data);
   const isMove = command.kind === "move";
   const ids = isMove ? moves.wipedBy(command.command, state) : deletedBy(command, state, timeMs);
   return ids
