@@ -103,6 +103,8 @@ function routeOf(
   const replicas = grid.spec(1).members.map(({ id, linkAddress }) => ({ member: id, linkAddress }));
   const link = grid.pod(0).odgm.at("link");
   return hashedClass(COLLECTION, [link, link], {
+    // As in a cluster, no replica has the address of "any member", which gateways ask last.
+    linkAddress: link.replace("127.0.0.1", "localhost"),
     partitions: 1,
     slots: [{ first: 0, last: 4095, partition: 0 }],
     routing: [{ data: { linkAddress: link }, replicas }],
