@@ -24,6 +24,7 @@ export function leastBusy(places: readonly Place[]): ClientConnection | undefine
   let best: ClientConnection | undefined;
   let least = Infinity;
   for (const place of places) {
+    if (place.isSpare && least <= SHARED_CALLS_MAX) continue;
     const { connection } = place;
     if (place.process === undefined && connection.lastHead.length > 0) {
       place.process = fieldOf(connection.lastHead, PROCESS_HEADER) ?? "";

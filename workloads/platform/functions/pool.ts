@@ -442,7 +442,17 @@ export class FunctionPool {
     const nowMs = performance.now();
     upstream.usedAtMs = nowMs;
     takeTurn(upstream, nowMs);
+    // Looking at dozens of spares would cost more than the rest of the call.
+    if (upstream.places.some((place) => !place.isSpare && isOver(place, nowMs))) {
+      retire(upstream, nowMs);
+    }
+    const connection = this.#choose(upstream, nowMs);
+    if (connection.isOpen) return connection;
     retire(upstream, nowMs);
+    return this.#choose(upstream, nowMs);
+  }
+
+  #choose(upstream: Upstream, nowMs: number): ClientConnection {
     const chosen = upstream.liveness.choose(upstream.places);
     if (chosen instanceof ClientConnection) return chosen;
     const { places, limits, callMs, inflight } = upstream;
@@ -512,18 +522,21 @@ function takeTurn(upstream: Upstream, nowMs: number): void {
   if (oldest?.isReady === true) oldest.close();
 }
 
+function isOver({ connection, retireAtMs }: Place, nowMs: number): boolean {
+  return retireAtMs <= nowMs || !connection.isOpen;
+}
+
 /** Retires connections that are old or were lost. Their calls in flight finish first. */
 function retire(upstream: Upstream, nowMs: number): void {
-  const isOver = ({ connection, retireAtMs }: Place): boolean =>
-    retireAtMs <= nowMs || !connection.isOpen;
-  if (!upstream.places.some(isOver)) return;
+  const over = upstream.places.filter((place) => isOver(place, nowMs));
+  if (over.length === 0) return;
   if (upstream.places.some(({ connection }) => connection.isLate)) {
     upstream.timeouts += 1;
   } else if (upstream.places.some(({ connection }) => connection.isReady)) {
     upstream.timeouts = 0;
   }
-  for (const place of upstream.places) if (isOver(place)) place.connection.close();
-  upstream.places = upstream.places.filter((place) => !isOver(place));
+  for (const { connection } of over) connection.close();
+  upstream.places = upstream.places.filter((place) => !over.includes(place));
   markSpares(upstream.places);
 }
 
