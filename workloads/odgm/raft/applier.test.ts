@@ -27,9 +27,9 @@ function testApplier() {
   const applied: string[] = [];
   const state = {
     applied: 0,
-    flushes: 0,
+    turns: 0,
     begin: (index: number): void => void (state.applied = index),
-    flush: (): void => void (state.flushes += 1),
+    endTurn: (): void => void (state.turns += 1),
   };
   const replica: ApplierReplica = {
     // The applier uses only the state of a replica's storage.
@@ -75,7 +75,7 @@ describe("applying", () => {
     applier.apply(AT_ONCE);
     expect(applied).toEqual(["x1", "y1"]);
     expect(steps).toEqual([{ kind: "applied", index: 1 }]);
-    expect(state.flushes).toBe(1);
+    expect(state.turns).toBe(1);
     applier.add(entriesOf(4, 1));
     applier.apply(NEVER);
     expect(applied).toEqual(["x1", "y1", "x2", "y2", "x3", "y3", "x4", "y4"]);

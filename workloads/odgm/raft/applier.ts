@@ -6,8 +6,8 @@
 // leader.
 //
 // So entries are applied in slices with a time budget, and a large removal is read in steps before
-// its entry is applied (removal.ts). The state is not synced, so the log is compacted only up to
-// the entry whose state is known to be on disk.
+// its entry is applied (removal.ts). The state is written behind, so the log is compacted only up
+// to the entry whose state is known to be on disk.
 import { assert, type Hasher } from "#api/base/index.ts";
 import type { Entry, LogIndex, MemberId, RaftNode } from "#workloads/core/grid/raft/index.ts";
 
@@ -99,7 +99,7 @@ export class Applier {
       if (isOver()) break;
     }
     const { state } = this.replica.storage;
-    state.flush();
+    state.endTurn();
     this.replica.step({ kind: "applied", index: state.applied });
   }
 

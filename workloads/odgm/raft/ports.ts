@@ -51,6 +51,8 @@ export interface GroupCommitter {
     writes: readonly StoreWrite[],
     options?: { readonly sync: boolean },
   ): void;
+  /** Calls `flush` soon, and before the committer is drained. Repeated requests count once. */
+  writeBehind(member: { flush(): void }): void;
   /** Calls back once all writes added so far are durable, or at once if they already are. */
   whenDurable(callback: () => void): void;
 }

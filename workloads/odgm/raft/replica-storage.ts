@@ -144,6 +144,7 @@ export class ReplicaStorage {
   /** Switches to the snapshot that was just persisted. Returns the old state's key prefix. */
   installSnapshot(): number {
     const before = this.state.number;
+    this.state.abandon();
     this.state = this.loadState();
     return before;
   }
@@ -165,6 +166,7 @@ export class ReplicaStorage {
   /** Discards log and state. `isRemoved` also marks the replica as removed from its group. */
   discard(isRemoved: boolean): void {
     const { log, hard, host } = this;
+    this.state.abandon();
     host.commit(log.discard(hard, isRemoved));
     if (isRemoved) host.removedLogs.add(this.group, { log, hard, damagedAt: undefined });
     this.state = this.loadState();

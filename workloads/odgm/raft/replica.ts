@@ -331,6 +331,7 @@ export class Replica implements Group {
 
   close(): void {
     if (this.isClosed) return;
+    this.storage.state.flush();
     this.stopCore("closed");
     this.isClosed = true;
     this.host.onReplicaClosed(this);
@@ -524,6 +525,7 @@ export class Replica implements Group {
 
   private fail(why: string): void {
     this.log.error("replica failed", { why });
+    this.storage.state.abandon();
     this.stopCore("failed");
     this.standing = "failed";
     this.standingMessage = why;

@@ -20,14 +20,17 @@ export class StateDigest {
     this.digest = start.digest;
   }
 
-  add(key: Uint8Array, value: Uint8Array): void {
-    this.digest ^= this.hash(key, value);
+  /** Returns the record's hash. */
+  add(key: Uint8Array, value: Uint8Array): bigint {
+    const hash = this.hash(key, value);
+    this.digest ^= hash;
     this.bytes += key.byteLength + value.byteLength;
+    return hash;
   }
 
   /** Undoes the {@link add} of this record. */
-  remove(key: Uint8Array, value: Uint8Array): void {
-    this.digest ^= this.hash(key, value);
+  remove(key: Uint8Array, value: Uint8Array, hash = this.hash(key, value)): void {
+    this.digest ^= hash;
     this.bytes -= key.byteLength + value.byteLength;
   }
 

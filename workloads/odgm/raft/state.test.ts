@@ -1,12 +1,12 @@
 import { expect, it } from "@jest/globals";
 
-import { shardKey } from "#workloads/core/grid/store/index.ts";
+import { objectKey, shardKey } from "#workloads/core/grid/store/index.ts";
 
 import { GroupState } from "./state.ts";
 
 const SHARD = 1;
 const NOTHING = (): void => undefined;
-const key = (name: number): Uint8Array => Uint8Array.of(...shardKey(SHARD), name);
+const key = (name: number): Uint8Array => Uint8Array.of(...objectKey(SHARD, "a"), name);
 
 it("a write reads once what it replaces, and what it has set is what the next one replaces", () => {
   const reads: number[] = [];
@@ -20,7 +20,7 @@ it("a write reads once what it replaces, and what it has set is what the next on
       },
       scan: () => [],
     },
-    committer: { openBatch: 1, add: NOTHING, whenDurable: NOTHING },
+    committer: { openBatch: 1, add: NOTHING, writeBehind: NOTHING, whenDurable: NOTHING },
     hasher: (data) => BigInt(data.byteLength),
     seal: undefined,
     isVoid: false,

@@ -2,12 +2,18 @@ import { assert, type Hasher } from "#api/base/index.ts";
 import { ByteReader, ByteWriter, type LogIndex } from "#workloads/core/grid/raft/index.ts";
 import type { Store, StoreItem, StoreRange, StoreValue } from "#workloads/core/grid/store/index.ts";
 import type { ScanOrder, StoreWrite } from "#workloads/core/grid/store/index.ts";
-import { ChangeMap, scanWithChanges, shardKey } from "#workloads/core/grid/store/index.ts";
+import {
+  recordKey,
+  scanWithChanges,
+  shardKey,
+  textBytes,
+} from "#workloads/core/grid/store/index.ts";
 
 import type { GroupWriter } from "./group.ts";
 import { copyOf, keyText } from "./keys.ts";
 import type { GroupCommitMember, GroupCommitter } from "./ports.ts";
 import { Removal, stepBudget } from "./removal.ts";
+import { kindOf, OBJECTS, StateChanges, type Removed, type SetValue } from "./state-changes.ts";
 import { StateDigest } from "./state-digest.ts";
 
 /** The content of the state's own record. */
@@ -45,10 +51,17 @@ const ENTRY_READ_BYTES = 1 << 20;
 
 const NO_REMOVALS: readonly Removal[] = [];
 
-interface Pending {
-  readonly value: StoreValue | undefined;
-  readonly key: Uint8Array;
+/** Changes of this total size are written without waiting for more. */
+const UNWRITTEN_BYTES_MAX = 512 << 10;
+
+/** A value, with its hash unless it comes from the store. */
+type Found = StoreValue & { readonly hash?: bigint };
+
+/** The changes up to an entry, which are in a commit that has not ended. */
+interface Written {
+  readonly changes: StateChanges;
   readonly batch: number;
+  readonly index: LogIndex;
 }
 
 /** The dependencies and initial settings of a state. */
@@ -66,26 +79,39 @@ export interface StateOptions {
 /**
  * The applied state of one group: the stored records, overlaid by applied changes that are not
  * readable in the store yet. Its own record names the last entry included, and is written with
- * every commit of the state, so that the two never disagree. These commits are not synced, because
- * the state can be rebuilt from the log, which is only compacted behind it.
+ * every commit of the state, so that the two never disagree.
+ *
+ * The state can be rebuilt from the log, which is only compacted behind it. So it is written
+ * behind: a commit takes the net changes of many entries, and is not synced.
  */
 export class GroupState implements GroupWriter, GroupCommitMember {
   readonly number: number;
   private readonly options: StateOptions;
-  private readonly pending = new ChangeMap<Pending>();
-  private readonly batches = new Map<number, string[]>();
-  private readonly sealedAt = new Map<number, LogIndex>();
-  private writes: StoreWrite[] = [];
-  /** The values that this entry has read last, since a write nearly always follows a read. */
-  private readonly reads = new Map<string, StoreValue | undefined>();
-  /** Bytes that `reads` may still take beyond READS_MAX. Set by `begin`, and to 0 by `flush`. */
+  /** The changes since the last `flush`, and their size. */
+  private unwritten = new StateChanges();
+  private unwrittenBytes = 0;
+  /** Newest first. `flush` adds to it, and `batchDurable` removes from it. */
+  private written: readonly Written[] = [];
+  /** Set by `abandon`, and never reset. */
+  private isAbandoned = false;
+  /**
+   * By kind, a key that no stored record of the kind exceeds. Most lookups are of kinds without any
+   * record, or of new times in an index. Read on first use, and raised by `batchDurable`.
+   */
+  private readonly ceilings = new Map<number, string>();
+  /**
+   * The stored values that this entry has read last, since a write nearly always follows a read.
+   * Set by `begin`, and reset by `endTurn`.
+   */
+  private reads: Map<string, Found | undefined> | undefined;
+  /** Bytes that `reads` may still take beyond READS_MAX. Set by `begin`. */
   private readRoom = 0;
   private readonly sum: StateDigest;
   /** Ranges that the next entry is expected to clear. Set by `expectRemovals`, taken by `begin`. */
   private expected: readonly Removal[] = NO_REMOVALS;
   /** Whether `prepareSome` has read all of `expected`. */
   private isPrepared = false;
-  /** Ranges that the current entry may clear. `set` keeps them current, and `flush` drops them. */
+  /** Ranges that the current entry may clear. `set` keeps them current; `endTurn` drops them. */
   private removals: readonly Removal[] = NO_REMOVALS;
   private index: LogIndex;
   private unsealed = 0;
@@ -127,35 +153,63 @@ export class GroupState implements GroupWriter, GroupCommitMember {
   }
 
   get(key: Uint8Array): StoreValue | undefined {
-    const text = keyText(key);
-    const value = this.newest(text, key);
+    return this.newest(keyText(key), key);
+  }
+
+  private newest(text: string, key: Uint8Array): Found | undefined {
+    const change = this.changeOf(text);
+    if (change !== undefined) return change.value === undefined ? undefined : change;
+    if (this.isAboveCeiling(text)) return undefined;
+    const value = this.stored(key, text);
+    if (this.reads === undefined) return value;
     this.readRoom = Math.max(0, this.readRoom - text.length - (value?.value.byteLength ?? 0));
     if (this.readRoom === 0 && this.reads.size >= READS_MAX) this.reads.clear();
     this.reads.set(text, value);
     return value;
   }
 
-  private newest(text: string, key: Uint8Array): StoreValue | undefined {
-    const pending = this.pending.get(text);
-    return pending === undefined ? this.stored(key) : pending.value;
+  private changeOf(text: string): SetValue | Removed | undefined {
+    let change = this.unwritten.get(text);
+    for (const { changes } of this.written) change ??= changes.get(text);
+    return change;
   }
 
-  private stored(key: Uint8Array): StoreValue | undefined {
-    return this.options.isVoid ? undefined : this.options.store.get(key);
+  private isAboveCeiling(text: string): boolean {
+    const kind = kindOf(text);
+    if (kind === OBJECTS || this.options.isVoid) return false;
+    let ceiling = this.ceilings.get(kind);
+    if (ceiling === undefined) {
+      const start = recordKey(this.number, "", kind);
+      const end = recordKey(this.number, "", kind + 1);
+      const [last] = this.options.store.scan({ start, end }, { reverse: true, limit: 1 });
+      ceiling = last === undefined ? "" : keyText(last.key);
+      this.ceilings.set(kind, ceiling);
+    }
+    return text > ceiling;
+  }
+
+  private stored(key: Uint8Array, text?: string): StoreValue | undefined {
+    return this.options.isVoid ? undefined : this.options.store.get(key, text);
   }
 
   scan(range: StoreRange, order?: ScanOrder): Iterable<StoreItem> {
     if (this.options.isVoid) return [];
     const itemOf = (text: string): StoreItem | undefined => {
-      const found = this.pending.get(text);
-      return found?.value === undefined ? undefined : { key: found.key, ...found.value };
+      const { value, index = 0 } = this.changeOf(text) ?? {};
+      return value && { key: textBytes(text), value, index };
     };
-    return scanWithChanges(this.options.store, { changes: this.pending, itemOf }, range, order);
+    const keysIn = (start: string, end: string): string[] =>
+      [...new Set(this.layers.flatMap((changes) => changes.keysIn(start, end)))].sort();
+    return scanWithChanges(this.options.store, { changes: { keysIn }, itemOf }, range, order);
   }
 
-  /** Keys that were changed and are not durable yet. */
+  private get layers(): readonly StateChanges[] {
+    return [this.unwritten, ...this.written.map(({ changes }) => changes)];
+  }
+
+  /** Keys that were changed and are not durable yet. A key may occur several times. */
   unsettledKeys(): Iterable<string> {
-    return this.pending.keys();
+    return this.layers.flatMap((changes) => changes.keys());
   }
 
   /** True from {@link expectRemovals} until the next entry begins. */
@@ -184,7 +238,7 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     this.index = index;
     this.unsealed += 1;
     this.readRoom = ENTRY_READ_BYTES;
-    this.reads.clear();
+    this.reads = new Map();
     this.removals = this.isPrepared ? this.expected : NO_REMOVALS;
     this.expected = NO_REMOVALS;
   }
@@ -206,9 +260,9 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     const isApart = (other: Removal): boolean => other.end <= start || other.start >= end;
     this.removals = [removal, ...this.removals.filter(isApart)];
     this.sum.subtract(removal.sum);
-    for (const [text, key] of removal.keys()) this.keep(text, key, undefined, this.index);
+    const removed = { value: undefined, index: this.index };
+    for (const [text] of removal.keys()) this.keep(text, removed);
     removal.noteCleared();
-    this.reads.clear();
   }
 
   private removalOf(range: StoreRange): Removal | undefined {
@@ -220,74 +274,77 @@ export class GroupState implements GroupWriter, GroupCommitMember {
   /** Like {@link GroupWriter.set}. Pass `index` if it is not that of the entry being applied. */
   set(key: Uint8Array, value: Uint8Array | undefined, index: LogIndex = this.index): void {
     const text = keyText(key);
-    const old = this.reads.has(text) ? this.reads.get(text) : this.newest(text, key);
-    if (old !== undefined) this.sum.remove(key, old.value);
-    if (value !== undefined) this.sum.add(key, value);
+    const old = this.reads?.has(text) === true ? this.reads.get(text) : this.newest(text, key);
+    if (old !== undefined) this.sum.remove(key, old.value, old.hash);
     for (const removal of this.removals) removal.noteWrite(key, old?.value, value);
-    this.reads.delete(text);
-    this.keep(text, key, value, index);
+    this.keep(text, value ? { value, index, hash: this.sum.add(key, value) } : { value, index });
   }
 
-  private keep(
-    text: string,
-    key: Uint8Array,
-    value: Uint8Array | undefined,
-    index: LogIndex,
-  ): void {
-    const batch = this.options.committer.openBatch;
-    this.pending.set(text, { key, value: value && { value, index }, batch });
-    const keys = this.batches.get(batch);
-    if (keys === undefined) this.batches.set(batch, [text]);
-    else keys.push(text);
-    this.writes.push({ key, value, index });
+  private keep(text: string, change: SetValue | Removed): void {
+    this.reads?.delete(text);
+    this.unwritten.set(text, change);
+    this.unwrittenBytes += text.length + (change.value?.byteLength ?? 0);
   }
 
-  /** Adds the staged writes to the open commit. Must be called in the turn that made them. */
-  flush(): void {
-    this.readRoom = 0;
-    if (this.reads.size > READS_MAX) this.reads.clear();
+  /** Must be called at the end of each turn that has applied entries. */
+  endTurn(): void {
+    this.reads = undefined;
     this.removals = NO_REMOVALS;
-    if (this.writes.length === 0 && this.unsealed < UNSEALED_MAX) return;
-    const { writes } = this;
-    this.writes = [];
-    this.unsealed = 0;
-    this.options.committer.add(this, writes, { sync: false });
+    if (this.unwrittenBytes >= UNWRITTEN_BYTES_MAX) this.flush();
+    else if (this.needsWriting) this.options.committer.writeBehind(this);
+  }
+
+  private get needsWriting(): boolean {
+    return !this.unwritten.isEmpty || this.unsealed >= UNSEALED_MAX;
+  }
+
+  /** Adds the changes to the open commit. Must not be called in the middle of an entry. */
+  flush(): void {
+    if (this.needsWriting) this.write();
+  }
+
+  /** Writes nothing from now on, because the state is replaced or may hold half an entry. */
+  abandon(): void {
+    this.isAbandoned = true;
+  }
+
+  private write(): void {
+    if (this.isAbandoned) return;
+    const { committer, seal } = this.options;
+    const { index, bytes, digest, unwritten: changes } = this;
+    const writes: StoreWrite[] = [];
+    changes.forEach((one, text) => {
+      writes.push({ key: textBytes(text), value: one.value, index: one.index });
+    });
+    if (seal !== undefined) {
+      const value = encodeStateRecord({ applied: index, bytes, digest, sealed: seal() });
+      writes.push({ key: shardKey(this.number), value, index });
+    }
+    this.written = [{ changes, batch: committer.openBatch, index }, ...this.written];
+    this.unwritten = new StateChanges();
+    this.unwrittenBytes = this.unsealed = 0;
+    committer.add(this, writes, { sync: false });
   }
 
   /** Resolves when the record on disk is as new as the state is now. */
   settle(): Promise<void> {
-    const { committer } = this.options;
-    this.flush();
-    if (this.durableIndex < this.index) committer.add(this, [], { sync: false });
-    return new Promise((resolve) => committer.whenDurable(resolve));
+    if (this.needsWriting || this.durableIndex < this.index) this.write();
+    return new Promise((resolve) => this.options.committer.whenDurable(resolve));
   }
 
-  sealBatch(batch: number): readonly StoreWrite[] {
-    const { seal } = this.options;
-    this.sealedAt.set(batch, this.index);
-    if (seal === undefined) return [];
-    return [
-      {
-        key: shardKey(this.number),
-        value: encodeStateRecord({
-          applied: this.index,
-          bytes: this.bytes,
-          digest: this.digest,
-          sealed: seal(),
-        }),
-        index: this.index,
-      },
-    ];
+  sealBatch(): readonly StoreWrite[] {
+    return [];
   }
 
   batchDurable(batch: number): void {
-    const keys = this.batches.get(batch) ?? [];
+    const done = this.written.filter((one) => one.batch <= batch);
+    this.written = this.written.filter((one) => one.batch > batch);
+    this.durableIndex = done[0]?.index ?? this.durableIndex;
+    const keys = done.flatMap(({ changes }) => changes.keys());
     for (const text of keys) {
-      if (this.pending.get(text)?.batch === batch) this.pending.delete(text);
+      const kind = kindOf(text);
+      if (text > (this.ceilings.get(kind) ?? text)) this.ceilings.set(kind, text);
     }
-    this.batches.delete(batch);
-    this.durableIndex = this.sealedAt.get(batch) ?? this.durableIndex;
-    this.sealedAt.delete(batch);
     this.follower?.(keys);
   }
 }

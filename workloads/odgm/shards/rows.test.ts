@@ -217,8 +217,9 @@ describe.each([
         },
       ],
     ])("%s costs the same", async (_what, run) => {
-      const small = await trafficOf(() => run("small"));
+      // In the order of their keys, because a key above all stored ones is not looked up.
       const large = await trafficOf(() => run("large"));
+      const small = await trafficOf(() => run("small"));
       expect(small.records).toBeGreaterThan(0);
       expect(large.records).toBe(small.records);
       // The object's record holds its number of entries, which is two bytes longer.

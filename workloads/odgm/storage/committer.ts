@@ -52,6 +52,9 @@ const PROCESS: CommitTimers = {
 };
 /** The maximum total time that a batch waits for announced writes. */
 const DELAY_MS_MAX = 2;
+/** How long the writes of `writeBehind` gather. A restart applies their entries again. */
+const BEHIND_MS = 200;
+
 /** After this many batches in a row with a single caller, no other caller is expected. */
 const LONE_BATCHES = 8;
 /** A larger batch takes too long to sync on the event loop. */
@@ -71,6 +74,9 @@ export class Committer {
   #open = newBatch(1);
   #inflight: Batch | undefined;
   #scheduled = false;
+  /** Members that hold writes back, and their timer. Set by `writeBehind`, reset by `#gather`. */
+  readonly #behind = new Set<{ flush(): void }>();
+  #cancelBehind: (() => void) | undefined;
   /** Counted by `#flush`. Reset there, and by a write that is added during a commit. */
   #loneBatches = 0;
   /** After a failed commit or {@link close}, no batch is committed. */
@@ -139,8 +145,22 @@ export class Committer {
     this.#open.expectsWrite = true;
   }
 
-  /** Resolves once all writes added so far are durable. */
+  /** Calls `flush` within {@link BEHIND_MS}, and before a drain. Repeated requests count once. */
+  writeBehind(member: { flush(): void }): void {
+    this.#behind.add(member);
+    this.#cancelBehind ??= this.#timers.schedule(BEHIND_MS, () => this.#gather());
+  }
+
+  #gather(): void {
+    this.#cancelBehind?.();
+    this.#cancelBehind = undefined;
+    for (const member of this.#behind) member.flush();
+    this.#behind.clear();
+  }
+
+  /** Resolves once all writes so far are durable, including those that were held back. */
   drain(): Promise<void> {
+    this.#gather();
     return new Promise((resolve) => this.whenDurable(resolve));
   }
 

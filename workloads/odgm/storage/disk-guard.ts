@@ -20,7 +20,7 @@ export function guardStore(
 ): Store {
   store.whenFailed(onFailure);
   return {
-    get: (key) => store.get(key),
+    get: (key, text) => store.get(key, text),
     scan: (range, options) => store.scan(range, options),
     usage: () => store.usage(),
     close: () => store.close(),

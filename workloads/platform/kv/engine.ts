@@ -129,9 +129,9 @@ export class LogEngine implements KvEngine {
     return message === undefined ? undefined : { message };
   }
 
-  get(key: Uint8Array): StoreValue | undefined {
+  get(key: Uint8Array, text?: string): StoreValue | undefined {
     this.#assertWell();
-    const value = this.#read(key);
+    const value = this.#read(key, text);
     return value === undefined ? undefined : this.#alive(value);
   }
 
@@ -489,8 +489,7 @@ export class LogEngine implements KvEngine {
     return [...this.#overlays(), this.#rest];
   }
 
-  #read(key: Uint8Array): ReturnType<typeof readSealed> | undefined {
-    const text = byteText(key);
+  #read(key: Uint8Array, text = byteText(key)): ReturnType<typeof readSealed> | undefined {
     if (this.#absent.has(text)) return undefined;
     let record = this.#active.get(text);
     for (const { overlay } of this.#frozen) record ??= overlay.get(text);

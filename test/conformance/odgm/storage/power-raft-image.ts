@@ -40,6 +40,7 @@ export interface FoundReplica {
 const NOWHERE: GroupCommitter = {
   openBatch: 1,
   add: () => undefined,
+  writeBehind: () => undefined,
   whenDurable: () => undefined,
 };
 

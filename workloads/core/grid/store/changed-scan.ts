@@ -30,6 +30,10 @@ export class ChangeMap<Change> {
     this.#index?.delete(text);
   }
 
+  forEach(visit: (change: Change, text: string) => void): void {
+    this.#changes.forEach(visit);
+  }
+
   keys(): Iterable<string> {
     return this.#changes.keys();
   }

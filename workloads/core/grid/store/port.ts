@@ -84,9 +84,9 @@ export interface CommitOptions {
 export interface Store {
   /**
    * Reads the value of a key. Throws {@link StoreError} with STORE_DAMAGED if the checksum does not
-   * match, or with STORE_SUSPECT.
+   * match, or with STORE_SUSPECT. A caller that has the key's `byteText` saves its computation.
    */
-  get(key: Uint8Array): StoreValue | undefined;
+  get(key: Uint8Array, text?: string): StoreValue | undefined;
   /**
    * Scans a range lazily. The scan sees one consistent state if it is consumed in the event-loop
    * turn in which it was created. Throws the same errors as {@link get}.

@@ -121,6 +121,10 @@ class TestCommitter implements GroupCommitter {
     this.schedule();
   }
 
+  writeBehind(member: { flush(): void }): void {
+    this.time.at(this.diskMs, () => member.flush());
+  }
+
   whenDurable(callback: () => void): void {
     if (this.members.size > 0) this.waiters.push(callback);
     else if (this.inflight !== undefined) this.inflight.push(callback);
