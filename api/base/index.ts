@@ -8,6 +8,7 @@ export { Circuit } from "./circuit.ts";
 export type { Admission } from "./circuit.ts";
 export { errorMessage, PlatformError } from "./errors.ts";
 export type { Retry } from "./errors.ts";
+export { InFlight } from "./in-flight.ts";
 export { isRecord, isTextList, parseJson } from "./json.ts";
 export { errorReasons, fieldText, lineFields } from "./log-line.ts";
 export { nearestName } from "./nearest.ts";
@@ -15,7 +16,7 @@ export type { CancelTimer, Clock, Hasher, LogFields, Logger, Rng, Scheduler } fr
 export type { Rope } from "./rope.ts";
 export { copyTo, joined, References, ropeBytes } from "./rope.ts";
 export { shortLivedBytes, shortLivedCopy } from "./short-lived.ts";
-export { cutText, cutUtf8, utf8Decode, utf8Encode } from "./utf8.ts";
+export { cutText, cutUtf8, utf8Decode, utf8DecodeAt, utf8Encode } from "./utf8.ts";
 export { VERSION } from "./version.ts";
 export { VirtualClock } from "./virtual-clock.ts";
 export { yamlSafeJson } from "./yaml-safe-json.ts";

@@ -38,6 +38,24 @@ export function utf8Decode(bytes: Uint8Array): string | undefined {
 }
 
 /**
+ * The longest text that is built by concatenation. V8 stores a longer concatenation as a tree,
+ * which takes 32 bytes per character.
+ */
+const CONCATENATED_MAX = 12;
+
+/** Like {@link utf8Decode} for a part of the bytes, and faster for short names. */
+export function utf8DecodeAt(bytes: Uint8Array, start: number, end: number): string | undefined {
+  if (end - start > CONCATENATED_MAX) return utf8Decode(bytes.subarray(start, end));
+  let text = "";
+  for (let at = start; at < end; at += 1) {
+    const byte = bytes[at] ?? 0;
+    if (byte >= 0x80) return utf8Decode(bytes.subarray(start, end));
+    text += String.fromCharCode(byte);
+  }
+  return text;
+}
+
+/**
  * The longest prefix of `text` that has at most `bytesMax` bytes in UTF-8 and splits no character.
  */
 export function cutUtf8(text: string, bytesMax: number): string {

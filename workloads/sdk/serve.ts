@@ -42,6 +42,7 @@ import {
 import { functionLimits } from "#workloads/platform/incoming/index.ts";
 import { inSpan, isTracing, statusError } from "#workloads/platform/tracing/index.ts";
 
+import { hiddenField } from "./hidden-field.ts";
 import { Admission, type Admit, type ClassTrust } from "./admission.ts";
 import { checkHandlerOf } from "./check.ts";
 import { FunctionError, isUndecided, MethodFailure, needsRollout, StorageFull } from "./errors.ts";
@@ -188,6 +189,17 @@ function traced(
   );
 }
 
+const contexts = hiddenField<ServerContext>();
+
+/** A signal costs more than most methods. One getter for all calls keeps their shape the same. */
+const LAZY_SIGNAL = {
+  enumerable: true,
+  configurable: true,
+  get(this: object): AbortSignal | undefined {
+    return contexts.get(this)?.signal;
+  },
+};
+
 function invocationOf(
   request: InvocationRequest | ObjectInvocationRequest,
   object: string | undefined,
@@ -195,7 +207,7 @@ function invocationOf(
   { caller, carried, revision }: Pick<Invocation, "caller" | "carried" | "revision">,
 ): Invocation {
   const left = Math.ceil(context.deadlineAtMs - performance.now());
-  return {
+  const call: Omit<Invocation, "signal"> = {
     class: request.clsId,
     function: request.fnId,
     partition: request.partitionId,
@@ -208,13 +220,14 @@ function invocationOf(
     revision: revision === "" ? undefined : revision,
     options: request.options,
     payload: request.payload,
-    signal: context.signal,
     remainingMs: Number.isFinite(left) ? Math.max(1, left) : UNBOUNDED_MS,
     carried,
     timeLimit: undefined,
     heldUpMs: 0,
     waitedMs: Number(context.header(HELD_UP_HEADER)) || 0,
   };
+  contexts.set(call, context);
+  return Object.defineProperty(call, "signal", LAZY_SIGNAL) as Invocation;
 }
 
 /** Admits a call and runs its handler. If `instead` is given, that runs in place of the handler. */

@@ -13,7 +13,7 @@ import type { KvEngine, Store } from "#workloads/core/grid/store/index.ts";
 import { systemKey } from "#workloads/core/grid/store/index.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import { systemRng } from "#workloads/platform/clock/index.ts";
-import { xxh3 } from "#workloads/platform/hash/index.ts";
+import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
@@ -465,7 +465,7 @@ export class Member {
     const standalone = owner.collection === STANDALONE_OWNER.collection;
     const ordinal = standalone ? undefined : (fixedOrdinal ?? owner.ordinal);
     const { incarnation } = format;
-    const hasher = xxh3;
+    const hasher = xxh3Direct;
     // The incarnation names the member in all its groups.
     const groups = new GroupHost(incarnation as MemberId, {
       store,

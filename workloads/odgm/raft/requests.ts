@@ -1,5 +1,5 @@
 import type { Clock, Logger, Rope } from "#api/base/index.ts";
-import { assert, assertNever, errorReasons, ropeBytes } from "#api/base/index.ts";
+import { assert, assertNever, errorReasons, InFlight, ropeBytes } from "#api/base/index.ts";
 import type {
   LogIndex,
   MemberId,
@@ -62,9 +62,9 @@ export interface RequestsWorld {
 export class Requests {
   private readonly world: RequestsWorld;
   private queue: Queued[] = [];
-  private readonly proposals = new Map<RequestId, readonly Waiter[]>();
-  private readonly waiting = new Map<LogIndex, Waiting>();
-  private readonly reads = new Map<RequestId, (outcome: ReadReady) => void>();
+  private readonly proposals = new InFlight<RequestId, readonly Waiter[]>();
+  private readonly waiting = new InFlight<LogIndex, Waiting>();
+  private readonly reads = new InFlight<RequestId, (outcome: ReadReady) => void>();
   private lostAtTick: number | undefined;
   private ticks = 0;
 

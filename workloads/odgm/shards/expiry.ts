@@ -1,5 +1,10 @@
 // Finds the objects of a shard that may have expired data; see workloads/core/grid/store/expiry.ts.
-import type { StoreItem, StoreRange } from "#workloads/core/grid/store/index.ts";
+import type {
+  ScanOrder,
+  StoreItem,
+  StoreRange,
+  StoreValue,
+} from "#workloads/core/grid/store/index.ts";
 import { dueIdOf, dueKey } from "#workloads/core/grid/store/index.ts";
 
 import type { GroupReader } from "../raft/group.ts";
@@ -51,14 +56,32 @@ export function timedSource(
   group: { readonly state: GroupReader },
   machine: { readonly nowMs: number },
 ): ObjectSource {
-  return {
-    get number() {
-      return group.state.number;
-    },
-    get: (key) => group.state.get(key),
-    scan: (range, order) => group.state.scan(range, order),
-    get nowMs() {
-      return machine.nowMs;
-    },
-  };
+  return new TimedSource(group, machine);
+}
+
+/** A class, because V8 puts the getters of a literal into the old generation, with their scope. */
+class TimedSource implements ObjectSource {
+  readonly #group: { readonly state: GroupReader };
+  readonly #machine: { readonly nowMs: number };
+
+  constructor(group: { readonly state: GroupReader }, machine: { readonly nowMs: number }) {
+    this.#group = group;
+    this.#machine = machine;
+  }
+
+  get number(): number {
+    return this.#group.state.number;
+  }
+
+  get nowMs(): number {
+    return this.#machine.nowMs;
+  }
+
+  get(key: Uint8Array): StoreValue | undefined {
+    return this.#group.state.get(key);
+  }
+
+  scan(range: StoreRange, order?: ScanOrder): Iterable<StoreItem> {
+    return this.#group.state.scan(range, order);
+  }
 }

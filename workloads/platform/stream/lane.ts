@@ -1,5 +1,12 @@
 import type { Logger, Rope } from "#api/base/index.ts";
-import { assertNever, backoffMs, errorMessage, joined, ropeBytes } from "#api/base/index.ts";
+import {
+  InFlight,
+  assertNever,
+  backoffMs,
+  errorMessage,
+  joined,
+  ropeBytes,
+} from "#api/base/index.ts";
 import { DataStream, Link, Method } from "#api/gen/oaas-stream_pb.ts";
 
 import { Pulse } from "../clock/index.ts";
@@ -90,7 +97,7 @@ export class StreamLane {
   readonly #log: Logger;
   readonly #queueBytesMax: number;
   readonly #silentMs: number;
-  readonly #pending = new Map<number, PendingCall>();
+  readonly #pending = new InFlight<number, PendingCall>();
   readonly #outbox: Outbox<SentCall>;
   /**
    * The connection for the next stream; `#ensureChannel` creates it and replaces it when it is

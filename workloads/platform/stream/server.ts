@@ -1,7 +1,7 @@
 // The server side of oaas.Link and oaas.DataStream: many calls multiplexed on one gRPC stream. The
 // server applies backpressure by pausing its reads while too many calls are running or too many
 // replies are unsent. When a stream breaks, its running calls are cancelled.
-import { assertNever, errorMessage, joined } from "#api/base/index.ts";
+import { assertNever, errorMessage, InFlight, joined } from "#api/base/index.ts";
 import { DataStream, Link, Method } from "#api/gen/oaas-stream_pb.ts";
 
 import { systemDeadlines, Timed } from "../clock/index.ts";
@@ -98,7 +98,7 @@ class RunningCall extends Timed implements Responder {
 class Exchange implements CallListener {
   readonly #call: ServerCall;
   readonly #handler: StreamHandler;
-  readonly #inflight = new Map<number, RunningCall>();
+  readonly #inflight = new InFlight<number, RunningCall>();
   readonly #assemblies = new Assemblies(GRPC_MESSAGE_BYTES_MAX);
   #inflightBytes = 0;
   /**

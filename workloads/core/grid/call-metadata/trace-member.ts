@@ -16,7 +16,8 @@ export class TraceMember {
 
   /** Returns the member's value in the tracestate header; undefined if it is absent. */
   read(headers: Headers): string | undefined {
-    return this.#pattern.exec(headers["tracestate"] ?? "")?.[1];
+    const state = headers["tracestate"];
+    return state?.includes(this.#name) === true ? this.#pattern.exec(state)?.[1] : undefined;
   }
 
   /** Returns the headers with this value as the first member of tracestate. */
@@ -28,12 +29,15 @@ export class TraceMember {
 
   /** Returns the headers without this member of tracestate. */
   remove(headers: Headers): Headers {
+    if (headers["tracestate"] === undefined) return headers;
     const { tracestate: _, ...rest } = headers;
     const others = this.#others(headers);
     return others === "" ? rest : { ...rest, tracestate: others };
   }
 
   #others(headers: Headers): string {
-    return (headers["tracestate"] ?? "").replace(this.#pattern, "").replace(/^\s*,/, "");
+    const state = headers["tracestate"] ?? "";
+    const others = state.includes(this.#name) ? state.replace(this.#pattern, "") : state;
+    return others.includes(",") ? others.replace(/^\s*,/, "") : others;
   }
 }

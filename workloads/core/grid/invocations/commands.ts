@@ -281,7 +281,7 @@ export function encodeInvocationCommand(command: InvocationCommand): Uint8Array 
     const { keyed, admittedBy } = command;
     writeDetails(writer, { origin: keyed?.origin, owner: keyed?.owner, admittedBy });
   } else writeDetails(writer, command);
-  return writer.finish();
+  return writer.finishShortLived();
 }
 
 /** Whether the command is one of erasure. */

@@ -155,7 +155,7 @@ export function encodeInvocation(invocation: Invocation): Uint8Array {
     writer.varint(durable.interruptedMs);
   }
   writeDetails(writer, invocation, details);
-  return writer.finish();
+  return writer.finishShortLived();
 }
 
 /** Decodes a stored invocation record and asserts that it is well-formed. Copies byte fields. */

@@ -192,5 +192,5 @@ export function indexValue(slot: number, text?: string): Uint8Array {
   const value = new ByteWriter();
   value.varint(slot);
   if (text !== undefined) value.text(text);
-  return value.finish();
+  return value.finishShortLived();
 }

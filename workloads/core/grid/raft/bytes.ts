@@ -7,7 +7,7 @@ import {
   References,
   ropeBytes,
   shortLivedBytes,
-  utf8Decode,
+  utf8DecodeAt,
   utf8Encode,
 } from "#api/base/index.ts";
 
@@ -91,13 +91,19 @@ export class ByteWriter {
         this.bytes(utf8Encode(value));
         return;
       }
-      this.byte(code);
+      this.buffer[this.length + at] = code;
     }
+    this.length += length;
   }
 
   /** Returns the output as an array of its own. The writer must not be used afterwards. */
   finish(): Uint8Array {
     if (this.references === undefined) return this.buffer.slice(0, this.length);
+    return joined(this.finishRope());
+  }
+
+  /** Like `finish`, for a short-lived result, which then needs no buffer of its own. */
+  finishShortLived(): Uint8Array {
     return joined(this.finishRope());
   }
 
@@ -108,12 +114,6 @@ export class ByteWriter {
   }
 }
 
-/**
- * The longest text that is built by concatenation. V8 stores a longer concatenation as a tree,
- * which takes 32 bytes per character.
- */
-const CONCATENATED_MAX = 12;
-
 /** Reads what {@link ByteWriter} wrote. */
 export class ByteReader {
   private readonly buffer: Uint8Array;
@@ -123,8 +123,10 @@ export class ByteReader {
 
   constructor(buffer: Uint8Array) {
     // Use a plain Uint8Array: the `slice` of a Node Buffer returns a view instead of a copy.
-    const { byteOffset, byteLength } = buffer;
-    this.buffer = new Uint8Array(buffer.buffer, byteOffset, byteLength);
+    const isPlain = buffer.constructor === Uint8Array;
+    this.buffer = isPlain
+      ? buffer
+      : new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.length);
   }
 
   get remaining(): number {
@@ -166,30 +168,25 @@ export class ByteReader {
 
   /** A view of at most `lengthMax` bytes, not a copy. */
   bytes(lengthMax: number): Uint8Array {
-    const length = this.varint();
-    if (length > lengthMax || length > this.remaining) this.failed = true;
-    if (this.failed) return new Uint8Array(0);
-    const value = this.buffer.subarray(this.offset, this.offset + length);
-    this.offset += length;
-    return value;
+    const start = this.skip(lengthMax);
+    return this.buffer.subarray(start, this.offset);
   }
 
   /** Reads a UTF-8 string of at most `lengthMax` bytes. */
   text(lengthMax: number): string {
-    const bytes = this.bytes(lengthMax);
-    if (bytes.byteLength > CONCATENATED_MAX) return this.decodeText(bytes);
-    let plain = "";
-    for (const byte of bytes) {
-      if (byte > 0x7f) return this.decodeText(bytes);
-      plain += String.fromCharCode(byte);
-    }
-    return plain;
-  }
-
-  private decodeText(bytes: Uint8Array): string {
-    const text = utf8Decode(bytes);
+    const start = this.skip(lengthMax);
+    const text = utf8DecodeAt(this.buffer, start, this.offset);
     if (text === undefined) this.failed = true;
     return text ?? "";
+  }
+
+  /** Steps over a length-prefixed value, and returns its offset. A bad one counts as empty. */
+  private skip(lengthMax: number): number {
+    const length = this.varint();
+    if (length > lengthMax || length > this.remaining) this.failed = true;
+    const start = this.offset;
+    if (!this.failed) this.offset += length;
+    return start;
   }
 
   bool(): boolean {

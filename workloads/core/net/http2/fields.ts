@@ -82,13 +82,16 @@ export function trimmedFields(fields: FieldList): FieldList {
   for (let at = 1; at < fields.length; at += 2) {
     const value = fields[at] ?? "";
     const isTrimmed = !isSpace(value.charCodeAt(0)) && !isSpace(value.charCodeAt(value.length - 1));
-    if (isTrimmed) continue;
-    // Pseudo-headers route the request, so they are never trimmed.
-    const isPlain = (index: number): boolean =>
-      index % 2 === 0 || fields[index - 1]?.startsWith(":") === true;
-    return fields.map((text, index) => (isPlain(index) ? text : trimmed(text)));
+    if (!isTrimmed) return allTrimmed(fields);
   }
   return fields;
+}
+
+/** Pseudo-headers route the request, so they are never trimmed. */
+function allTrimmed(fields: FieldList): FieldList {
+  const isPlain = (index: number): boolean =>
+    index % 2 === 0 || fields[index - 1]?.startsWith(":") === true;
+  return fields.map((text, index) => (isPlain(index) ? text : trimmed(text)));
 }
 
 /** Removes spaces and tabs only; `trim` would remove other whitespace too. */

@@ -1,3 +1,5 @@
+import { InFlight } from "#api/base/index.ts";
+
 import { expectLength, isLengthWrong, unpadded } from "./body.ts";
 import { ClosedStreams } from "./closed-streams.ts";
 import { writeReset, writeWindowUpdate } from "./control-frames.ts";
@@ -47,7 +49,7 @@ export class Streams implements StreamHost {
   readonly #writer: FrameWriter;
   readonly #abuse: AbuseLimits;
   readonly #sender: Sender;
-  readonly #open = new Map<number, Stream>();
+  readonly #open = new InFlight<number, Stream>();
   readonly #closed = new ClosedStreams();
   /** Streams whose answer is complete while the client is still sending, oldest first. */
   readonly #unwanted = new Set<Stream>();

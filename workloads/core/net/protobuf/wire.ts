@@ -7,7 +7,7 @@ import {
   References,
   ropeBytes,
   shortLivedBytes,
-  utf8Decode,
+  utf8DecodeAt,
   utf8Encode,
 } from "#api/base/index.ts";
 
@@ -98,8 +98,7 @@ export class WireReader {
 
   /** Returns the value as text. Invalid UTF-8 marks the message as malformed. */
   text(): string {
-    if (this.#valueAt === this.#at) return "";
-    const text = utf8Decode(this.#bytes.subarray(this.#valueAt, this.#at));
+    const text = utf8DecodeAt(this.#bytes, this.#valueAt, this.#at);
     if (text === undefined) this.#fail();
     return text ?? "";
   }

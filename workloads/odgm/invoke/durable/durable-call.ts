@@ -79,20 +79,35 @@ export function newDurableCall(
     runningFingerprint(call: Pick<DurableCall, "collection" | "shard" | "id">): string | undefined;
   },
 ): NewDurableCall {
-  const { key, ...place } = at;
   const { method, request, headers, timeoutMs: waitMs } = call;
-  const { collection, shard, invocations, object = "" } = at;
+  const { collection, shard, invocations, object, key } = at;
   const running = (id: string) => runs.runningFingerprint({ collection, shard, id });
-  const keys = callKeysOf(call, {
+  const { id, fingerprint, otherId, keyTerms } = callKeysOf(call, {
     cls: collection.name,
     fn: fn.name,
-    object,
+    object: object ?? "",
     key,
     invocations,
     running,
   });
   const ttlMs = resultTtlMsOf(fn, headers);
-  return { ...place, ...keys, fn, request, headers, timeLimitMs, waitMs, method, ttlMs };
+  return {
+    collection,
+    shard,
+    invocations,
+    object,
+    id,
+    fingerprint,
+    otherId,
+    keyTerms,
+    fn,
+    request,
+    headers,
+    timeLimitMs,
+    waitMs,
+    method,
+    ttlMs,
+  };
 }
 
 /** The committed record of a call. */

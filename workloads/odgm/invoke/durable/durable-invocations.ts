@@ -1,3 +1,4 @@
+import { InFlight } from "#api/base/index.ts";
 import { Crash_Cause } from "#api/gen/oaas-stream_pb.ts";
 import { INTERRUPTION_MARK } from "#api/workload/oaas/calls/marks.ts";
 import { NOTICES_HEADER } from "#api/workload/oaas/calls/suspects.ts";
@@ -56,7 +57,7 @@ interface ActiveRun {
 export class DurableInvocations {
   readonly #host: DurableHost;
   /** The runs in progress, by `runKey`. `#run` adds an entry and removes it when the run ends. */
-  readonly #running = new Map<string, ActiveRun>();
+  readonly #running = new InFlight<string, ActiveRun>();
 
   constructor(host: DurableHost) {
     this.#host = host;

@@ -7,7 +7,7 @@ import type { InvocationHead } from "#workloads/core/grid/invocations/index.ts";
 import { withPrincipalMark, withStoredPrincipal } from "#workloads/core/grid/invocations/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { isNested } from "#workloads/core/grid/turns/index.ts";
-import { xxh3 } from "#workloads/platform/hash/index.ts";
+import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 
 import { principalIn } from "../../meta/principals.ts";
 import { withStoredTrace } from "../../meta/stored-trace.ts";
@@ -25,7 +25,7 @@ export function headOf(call: NewDurableCall): InvocationHead & { readonly id: st
   return {
     id,
     fingerprint,
-    slot: slotOf(xxh3, object ?? id),
+    slot: slotOf(xxh3Direct, object ?? id),
     fn: fn.name,
     object: object ?? "",
     ttlMs,

@@ -1,3 +1,4 @@
+import { InFlight } from "#api/base/index.ts";
 import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import { EFFECT_BYTES_MAX } from "#api/workload/oaas/calls/write-limits.ts";
 import type { ExclusiveToken, HeldToken } from "#workloads/core/grid/call-metadata/index.ts";
@@ -64,9 +65,9 @@ export interface Stage {
 export class Stages {
   readonly #mayGrow: () => boolean;
   /** Stages by class and object. After a move within this member, the target's run takes over. */
-  readonly #open = new Map<string, Stage>();
+  readonly #open = new InFlight<string, Stage>();
   /** The attempts of workflows, by `workflowName`. */
-  readonly #workflows = new Map<string, RunningAttempt>();
+  readonly #workflows = new InFlight<string, RunningAttempt>();
 
   constructor(member: Pick<Member, "mayGrow">) {
     this.#mayGrow = () => member.mayGrow;

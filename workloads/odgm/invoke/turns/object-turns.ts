@@ -1,4 +1,4 @@
-import { backoffMs, type CancelTimer, type Logger } from "#api/base/index.ts";
+import { type InFlight, backoffMs, type CancelTimer, type Logger } from "#api/base/index.ts";
 import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";
 import { chainOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { Conflict } from "#workloads/core/grid/turns/index.ts";
@@ -68,7 +68,7 @@ export class ObjectTurns {
   readonly callers: NestedCallers;
   readonly #host: TurnsHost;
   readonly #object: string;
-  readonly #byTurn: Map<string, NestedCallers>;
+  readonly #byTurn: InFlight<string, NestedCallers>;
   readonly #onIdle: () => void;
   readonly #line = new Line<Claim>();
   /** The calls in the line, and those that pause outside it under wait-die. */
@@ -86,7 +86,7 @@ export class ObjectTurns {
   constructor(
     host: TurnsHost,
     object: string,
-    byTurn: Map<string, NestedCallers>,
+    byTurn: InFlight<string, NestedCallers>,
     onIdle: () => void,
   ) {
     this.callers = new NestedCallers(host);

@@ -1,6 +1,6 @@
 // The turns of all objects on this member: an object runs one exclusive call at a time, and the
 // others wait. See docs/design/calls.md.
-import type { CancelTimer } from "#api/base/index.ts";
+import { InFlight, type CancelTimer } from "#api/base/index.ts";
 import {
   VictimsRequestSchema,
   WaitersRequestSchema,
@@ -26,9 +26,9 @@ export class Turns {
   readonly close: CancelTimer;
   readonly #host: TurnsHost;
   /** Turns by `lockNameOf`. An object has an entry while a call runs on it or waits for it. */
-  readonly #objects = new Map<string, ObjectTurns>();
+  readonly #objects = new InFlight<string, ObjectTurns>();
   /** The nested callers of each object with a running turn, by the id of that turn. */
-  readonly #byTurn = new Map<string, NestedCallers>();
+  readonly #byTurn = new InFlight<string, NestedCallers>();
 
   constructor(host: TurnsHost) {
     this.#host = host;

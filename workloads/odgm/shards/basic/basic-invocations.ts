@@ -1,3 +1,4 @@
+import { InFlight } from "#api/base/index.ts";
 import { FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
@@ -112,7 +113,7 @@ export class BasicInvocations implements ShardInvocations {
   readonly #host: BasicInvocationHost;
   readonly #newest: RecordLayer;
   /** The newest lease of each object, until it is released. */
-  readonly #leases = new Map<string, BasicLease>();
+  readonly #leases = new InFlight<string, BasicLease>();
   /** The last unsynced records of the calls that each object has queued; see `queue`. */
   readonly #unsyncedCalls = new Map<string, readonly WrittenRecord[]>();
   onQueued: ShardInvocations["onQueued"];

@@ -511,7 +511,8 @@ export function encodeOutcome(outcome: PartitionOutcome): Uint8Array {
       break;
     case "invocation":
       writer.bytes(encodeInvocationOutcome(outcome.outcome));
-      break;
+      // No session remembers this kind.
+      return writer.finishShortLived();
     case "moving":
     case "expired":
     case "session-expired":

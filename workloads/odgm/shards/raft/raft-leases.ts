@@ -1,3 +1,4 @@
+import { InFlight } from "#api/base/index.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
@@ -42,9 +43,9 @@ export function isLeaseToken({ sequence }: ExclusiveToken): boolean {
 export class RaftLeases {
   readonly #host: LeaseHost;
   /** The newest lease of each object, until it is released or has proposed its commit. */
-  readonly #leases = new Map<string, RaftLease>();
+  readonly #leases = new InFlight<string, RaftLease>();
   /** The objects that have commits without an outcome. */
-  readonly #proposed = new Map<string, ProposedObject>();
+  readonly #proposed = new InFlight<string, ProposedObject>();
   /** The term in which this replica leads and has applied all earlier entries; see `take`. */
   #term: number | undefined;
   #sequence: number;
@@ -212,11 +213,11 @@ class RaftLease implements ObjectLease {
   /** Set by the first successful `confirm`, and never reset. */
   isConfirmed = false;
   readonly #host: LeaseHost;
-  readonly #all: Map<string, RaftLease>;
+  readonly #all: InFlight<string, RaftLease>;
 
   constructor(
     host: LeaseHost,
-    all: Map<string, RaftLease>,
+    all: InFlight<string, RaftLease>,
     parts: Pick<RaftLease, "fence" | "object" | "predecessor" | "reader" | "token">,
   ) {
     this.#host = host;

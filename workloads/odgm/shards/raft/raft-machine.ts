@@ -106,7 +106,7 @@ export class RaftMachine implements GroupMachine {
   scrubbedIndex = 0;
   private readonly keyTtlMs: number;
   private readonly sessions: SessionTable;
-  /** The commands of the next entry, by position. `removedBy` decodes them, and `apply` takes them. */
+  /** The next entry's commands, by position. `removedBy` decodes them, and `apply` takes them. */
   private readonly decoded: ({ data: Uint8Array; asked: PartitionCommand } | undefined)[] = [];
   private state: GroupWriter | undefined;
   private count = 0;

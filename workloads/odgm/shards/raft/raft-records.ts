@@ -89,7 +89,7 @@ export function encodeKeyRecord(record: KeyRecord): Uint8Array {
 export function encodeTokenRecord(token: ExclusiveToken): Uint8Array {
   const writer = new ByteWriter();
   encodeToken(writer, token);
-  return writer.finish();
+  return writer.finishShortLived();
 }
 
 /** Decodes a token's record. */

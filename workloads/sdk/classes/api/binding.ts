@@ -5,6 +5,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 
 import type { Caller } from "../../caller.ts";
+import { hiddenField } from "../../hidden-field.ts";
 import type { Later, Sender, When } from "./deferred-effects.ts";
 import type { ObjectRef } from "./object-ref.ts";
 import type { Step } from "./step.ts";
@@ -54,10 +55,10 @@ export interface Binding {
   readonly workflow: WorkflowBinding | undefined;
 }
 
-const bindings = new WeakMap<object, Binding>();
+const bindings = hiddenField<Binding>();
 const running = new AsyncLocalStorage<Binding>();
 
-/** Attaches the context of a call to an object. */
+/** Attaches the context of a call to an object that is still extensible. */
 export function bind(object: object, binding: Binding): void {
   bindings.set(object, binding);
 }

@@ -1,10 +1,11 @@
 // The field type for many rows. It only forwards to the rows of the running call (state/rows.ts).
 import type { Feed } from "../../client/live-types.ts";
+import { hiddenField } from "../../hidden-field.ts";
 import { isRowKey } from "../state/row-keys.ts";
 import type { ListOptions, Row, Rows } from "../state/rows.ts";
 import { Granted } from "./grants.ts";
 
-const opened = new WeakMap<object, Rows>();
+const opened = hiddenField<Rows>();
 
 /**
  * A field whose rows are stored one by one, sorted by key, and read on demand. Reads see the writes
@@ -101,7 +102,7 @@ function rowsOf(table: object): Rows {
 
 /** Gives a table its rows for the time of one call. */
 export function openTable(name: string, table: Table, rows: Rows): void {
-  if (opened.has(table)) {
+  if (opened.get(table) !== undefined) {
     throw new Error(`field ${name} shares its Table: declare it as ${name} = new Table()`);
   }
   opened.set(table, rows);

@@ -128,7 +128,7 @@ function handlerOf(hosted: HostedClass, name: string, options: MethodOptions): F
 async function callStateless(what: MethodCall, attempt: Attempt): Promise<Answer> {
   const argument = argumentOf(what);
   if (await isCancelledWithoutTurn(what)) return answerOf(what, null);
-  const object = newObject(what);
+  const object = new what.target();
   bindOwn(what, object, attempt, undefined);
   copyInitialValues(object);
   openEmptyTables(object);
@@ -145,7 +145,7 @@ async function callWorkflow(
   const workflow = await attempt.openWorkflow(terms, (condition) => check(what, condition));
   const hasBegun = attempt.hasBegun || terms.wait !== undefined;
   if (!hasBegun && (await isCancelledWithoutTurn(what))) return answerOf(what, null);
-  const object = newObject(what);
+  const object = new what.target();
   for (const field of Object.keys(object)) {
     const refuse = (): never => workflow.refuseState(`the field ${field}`);
     Object.defineProperty(object, field, { get: refuse, set: refuse });
@@ -266,7 +266,7 @@ async function callOnObject(
   const { run } = attempt;
   if (durableOf(options) !== undefined) await attempt.openSteps();
   else if (call.terms?.notes === "some") await attempt.openNotes();
-  const object = newObject(what);
+  const object = new what.target();
   const isAlarm = ALARM_OPTION in call.options;
   const { stored, system, version } = await loadObject(world, ref, {
     // A replica that lags might not list the alarm yet, or still list a removed member.
@@ -348,13 +348,7 @@ async function store(
   for (const line of largeFields(changes.fields, what.told)) world.log("warn", line, ref);
 }
 
-/**
- * Creates an object that refuses new properties, because a misspelt field would be lost silently.
- */
-function newObject({ target }: MethodCall): object {
-  return Object.preventExtensions(new target());
-}
-
+/** The object then refuses new properties, because a misspelt field would be lost silently. */
 function bindOwn(what: MethodCall, object: object, attempt: Attempt, own: Own | undefined): void {
   const { ref, call } = what;
   bind(object, {
@@ -373,6 +367,7 @@ function bindOwn(what: MethodCall, object: object, attempt: Attempt, own: Own | 
     step: attempt.step,
     emit: (value) => attempt.emit(value),
   });
+  Object.preventExtensions(object);
 }
 
 function answerOf(what: MethodCall, result: unknown): Answer {
