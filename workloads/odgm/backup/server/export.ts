@@ -9,6 +9,7 @@ import { BackupRecordSchema, ExportPartSchema } from "#api/gen/oaas-backup_pb.ts
 import { callRanges, isPendingCall, slotOfCall } from "#workloads/core/grid/backup/index.ts";
 import { isRestoredKey } from "#workloads/core/grid/invocations/index.ts";
 import { decodeObject, objectExists } from "#workloads/core/grid/merge/index.ts";
+import { ledgerKey, SlotLedger } from "#workloads/core/grid/moves/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import type { StoreRange, StoreSnapshot, StoreWrite } from "#workloads/core/grid/store/index.ts";
 import {
@@ -145,8 +146,9 @@ async function copyOf(
   const snapshot = await engine.snapshot(exportedRange(before, withCalls), () => {
     const isServed = collection.shards.includes(shard) && shard.lead.kind === "here";
     moment.isRight = isServed && number() === before;
-    // A restore or a move that is under way now can finish before the copy does.
-    moment.isArriving = isArriving();
+    // A restore or a move can have finished in memory, while the store lacks its last records.
+    const stored = shard.slots && SlotLedger.decode(engine.get(ledgerKey(before))?.value);
+    moment.isArriving = isArriving() || (stored?.incoming.length ?? 0) > 0;
   });
   if (moment.isRight && !moment.isArriving && !isArriving()) return snapshot;
   await snapshot.discard();
