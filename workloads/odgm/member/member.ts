@@ -44,7 +44,7 @@ import { recordOfNames, standaloneNames } from "./standalone-names.ts";
 interface OpenStore {
   readonly format: FormatRecord;
   readonly host: CollectionHost;
-  readonly engine: Pick<KvEngine, "snapshot" | "pin">;
+  readonly engine: Pick<KvEngine, "get" | "snapshot" | "pin">;
   readonly guard: StorageGuard;
   /** The meta group, or undefined if the member runs without an operator. */
   readonly meta: MetaGroup | undefined;
