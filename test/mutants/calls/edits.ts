@@ -56,7 +56,7 @@ export const EDITS_MUTANTS: readonly Mutant[] = [
     file: "workloads/sdk/classes/host/workflow/replay.ts",
     find: "this.history.isSkippedAt(slot, this.#passed.result)",
     replace: "false",
-    killers: [story("edits")],
+    killers: [replayed("accepted calls keep their own results from pay:1 a pay:1 ! to a pay:1")],
   },
   {
     id: "write-passes-as-readonly",
