@@ -82,7 +82,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
     id: "idle-log-without-a-mark",
     breaks: "rot in the last frame passes for a torn tail",
     file: ENGINE,
-    find: "if (this.#cancelMark !== undefined || this.#log.isMarked) return;",
+    find: "if (this.#log.isMarked) return;",
     replace: "if (this.#log.end > 0) return;",
     killers: [
       inFaults("bit rot of the last frame is damage, since a mark says that it was durable"),

@@ -58,7 +58,7 @@ describe("deadlines", () => {
   it("end all that is late after a stall, however long", () => {
     for (const ms of [20, 5_000, 50_000]) within(ms, `${ms} ms`);
     const now = jest.spyOn(performance, "now").mockReturnValue(performance.now() + 40_000);
-    jest.advanceTimersByTime(10);
+    jest.advanceTimersByTime(20);
     now.mockRestore();
     expect(ended.toSorted()).toEqual(["20 ms", "5000 ms"]);
   });
@@ -89,10 +89,22 @@ describe("deadlines", () => {
     expect(ended).toEqual(["next try"]);
   });
 
-  it("keep no timer while no deadline is pending", () => {
+  it("wake the process only for steps with an item", () => {
+    const timers = jest.spyOn(globalThis, "setTimeout");
+    for (const ms of [2_000, 5_000]) within(ms, `${ms} ms`);
+    jest.advanceTimersByTime(6_000);
+    expect([ended, timers.mock.calls.length]).toEqual([["2000 ms", "5000 ms"], 2]);
+    timers.mockRestore();
+  });
+
+  it("keep the process alive only while a deadline is pending", () => {
+    const timers = jest.spyOn(globalThis, "setTimeout");
     deadlines.delete(within(50, "call"));
-    jest.advanceTimersByTime(10);
-    expect(jest.getTimerCount()).toBe(0);
+    const timer = timers.mock.results[0]?.value as NodeJS.Timeout;
+    timers.mockRestore();
+    expect(timer.hasRef()).toBe(false);
+    within(500, "later");
+    expect(timer.hasRef()).toBe(true);
     within(20, "another");
     jest.advanceTimersByTime(30);
     expect(ended).toEqual(["another"]);

@@ -19,7 +19,8 @@ const SLOTS = 1024;
 /**
  * Expires operations at their deadlines. Few of thousands of calls a second ever time out, and a
  * Node timer for each would cost more than an entry in a hashed timing wheel: a ring of lists, one
- * per step of time (G. Varghese and T. Lauck, SOSP 1987, scheme 6).
+ * per step of time (G. Varghese and T. Lauck, SOSP 1987, scheme 6). Waking up costs more still, so
+ * the wheel's timer skips the steps without an item.
  *
  * Like a timer, it keeps the process alive while a deadline is pending.
  */
@@ -29,15 +30,18 @@ export class Deadlines {
   #count = 0;
   /** The last time step that was checked. */
   #step = 0;
-  #sweeper: NodeJS.Timeout | undefined;
+  /** The timer of the next sweep. Set by `#wakeAt`, and reset by `#sweep`. */
+  #sweeper: { readonly timer: NodeJS.Timeout; readonly step: number } | undefined;
 
   /** Starts to watch an item's deadline. An item may be added only once. */
   add(item: Timed): void {
-    if (this.#sweeper === undefined) {
+    if (this.#count === 0) {
       this.#step = Math.floor(performance.now() / STEP_MS);
-      this.#sweeper = setInterval(() => this.#sweep(), STEP_MS);
+      this.#sweeper?.timer.ref();
     }
-    const slot = Math.max(Math.ceil(item.endsAtMs / STEP_MS), this.#step + 1) % SLOTS;
+    const step = Math.max(Math.ceil(item.endsAtMs / STEP_MS), this.#step + 1);
+    this.#wakeAt(Math.min(step, this.#step + SLOTS));
+    const slot = step % SLOTS;
     const first = this.#slots[slot];
     if (first !== undefined) first.before = item;
     item.after = first;
@@ -57,15 +61,19 @@ export class Deadlines {
     item.before = undefined;
     item.after = undefined;
     this.#count -= 1;
+    // More items usually follow soon, so the timer stays.
+    if (this.#count === 0) this.#sweeper?.timer.unref();
+  }
+
+  #wakeAt(step: number): void {
+    if (step >= (this.#sweeper?.step ?? Infinity)) return;
+    clearTimeout(this.#sweeper?.timer);
+    const delayMs = Math.max(1, Math.ceil(step * STEP_MS - performance.now()));
+    this.#sweeper = { timer: setTimeout(() => this.#sweep(), delayMs), step };
   }
 
   #sweep(): void {
-    // Stop the timer here and not when the last item is removed, since more usually follow soon.
-    if (this.#count === 0) {
-      clearInterval(this.#sweeper);
-      this.#sweeper = undefined;
-      return;
-    }
+    this.#sweeper = undefined;
     const nowMs = performance.now();
     const late: Timed[] = [];
     const now = Math.floor(nowMs / STEP_MS);
@@ -81,6 +89,11 @@ export class Deadlines {
       if (item.slot < 0) continue;
       this.delete(item);
       item.expire();
+    }
+    for (let step = now + 1; step <= now + SLOTS; step += 1) {
+      if (this.#slots[step % SLOTS] === undefined) continue;
+      this.#wakeAt(step);
+      return;
     }
   }
 }

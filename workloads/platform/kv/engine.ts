@@ -420,10 +420,10 @@ export class LogEngine implements KvEngine {
 
   /** Schedules an empty frame, which records in an idle log that the last frame was synced. */
   #markSoon(): void {
-    if (this.#cancelMark !== undefined || this.#log.isMarked) return;
+    this.#cancelMark?.();
+    if (this.#log.isMarked) return;
     this.#cancelMark = this.#parts.timers.schedule(this.#parts.limits.markMs, () => {
-      this.#cancelMark = undefined;
-      if (this.#broken !== undefined || this.#isEnding || this.#log.isMarked) return;
+      if (this.#broken !== undefined || this.#isEnding || this.#isRunning) return;
       this.#enqueue([], { sync: false }, NOTHING, NOTHING);
     });
   }

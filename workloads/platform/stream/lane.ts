@@ -9,7 +9,7 @@ import {
 } from "#api/base/index.ts";
 import { DataStream, Link, Method } from "#api/gen/oaas-stream_pb.ts";
 
-import { Pulse } from "../clock/index.ts";
+import { Pulse, systemDeadlines, Timed } from "../clock/index.ts";
 import { methodPath, status } from "../grpc/index.ts";
 import type { OnReply, StreamCall, StreamClientOptions } from "./call.ts";
 import { Channel } from "./channel.ts";
@@ -23,16 +23,31 @@ import { Assemblies, PIECE_BYTES_MAX, piecesOf, WHOLE_BYTES_MAX } from "./pieces
 const QUEUE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** A call that has started and has not received its final reply. */
-interface PendingCall {
+class PendingCall extends Timed {
   readonly onReply: OnReply;
-  readonly deadlineAtMs: number;
+  readonly endsAtMs: number;
   /** Start time of a call that may fail over to another peer; undefined for any other call. */
   readonly failoverStartedAtMs: number | undefined;
   /**
    * Set by `#markSent` when the last piece of the request is written to the stream; never reset.
    * While it is false, the peer cannot have run the call, so a failure is reported as LINK_DOWN.
    */
-  sent: boolean;
+  sent = false;
+  readonly #onLate: () => void;
+
+  constructor({ canFailOver, timeoutMs }: StreamCall, onReply: OnReply, onLate: () => void) {
+    super();
+    const nowMs = performance.now();
+    this.onReply = onReply;
+    this.endsAtMs = nowMs + timeoutMs;
+    this.failoverStartedAtMs = canFailOver === true ? nowMs : undefined;
+    this.#onLate = onLate;
+  }
+
+  /** Lets the event loop first read the replies that have arrived. */
+  expire(): void {
+    setImmediate(this.#onLate);
+  }
 }
 
 /** The lane's current gRPC stream, from the wait for a connection until `#dropStream`. */
@@ -78,7 +93,6 @@ const DIAL_INTERVAL_MS_MIN = 200;
 const PING_AFTER_SHARE = 0.4;
 /** A peer counts as away for this long after its stream was lost, even if it has reconnected. */
 const AWAY_AFTER_LOSS_MS = 500;
-const DEADLINE_CHECK_MS = 25;
 const NO_HEADERS: Readonly<Record<string, string>> = {};
 const SHUTTING_DOWN_MESSAGE = "the peer is shutting down";
 
@@ -120,8 +134,6 @@ export class StreamLane {
   #stream: ActiveStream | undefined;
   #assemblies = new Assemblies();
   #nextId = 1;
-  /** Runs `#expireCalls` periodically. Started by `call`; stopped when no call is pending. */
-  #deadlineTimer: NodeJS.Timeout | undefined;
   #closed = false;
 
   constructor(options: StreamClientOptions) {
@@ -182,17 +194,11 @@ export class StreamLane {
       onReply(failedReply(id, status.RESOURCE_EXHAUSTED, "LINK_BUSY", "the send queue is full"));
       return () => undefined;
     }
-    const nowMs = performance.now();
-    const failoverStartedAtMs = call.canFailOver === true ? nowMs : undefined;
-    const deadlineAtMs = nowMs + call.timeoutMs;
-    this.#pending.set(id, { onReply, deadlineAtMs, failoverStartedAtMs, sent: false });
+    const pending = new PendingCall(call, onReply, () => this.#expire(id));
+    this.#pending.set(id, pending);
+    if (Number.isFinite(pending.endsAtMs)) systemDeadlines.add(pending);
     this.#enqueue(id, call);
     this.#ensureStream();
-    // setImmediate lets the event loop read replies that have arrived before deadlines are checked.
-    this.#deadlineTimer ??= setInterval(
-      () => setImmediate(() => this.#expireCalls()),
-      DEADLINE_CHECK_MS,
-    );
     return () => this.#failCall(id, failedReply(id, status.CANCELLED, "CANCELLED", "cancelled"));
   }
 
@@ -316,6 +322,7 @@ export class StreamLane {
         return;
       case "silent":
         if (this.#checkDead(stream, quietMs)) this.#dropStream("the peer is silent");
+        else this.#failOver();
         return;
       default:
         assertNever(stream.state);
@@ -400,7 +407,7 @@ export class StreamLane {
       return;
     }
     if (partial !== true && !this.#assemblies.has(id)) {
-      if (!more) this.#removeCall(id);
+      if (!more) this.#removeCall(id, pending);
       pending.onReply(reply);
       return;
     }
@@ -411,7 +418,7 @@ export class StreamLane {
       this.#failCall(id, failedReply(id, status.RESOURCE_EXHAUSTED, "RESPONSE_TOO_LARGE", text));
       return;
     }
-    if (!more) this.#removeCall(id);
+    if (!more) this.#removeCall(id, pending);
     pending.onReply({ ...reply, response: assembled.bytes });
   }
 
@@ -429,7 +436,7 @@ export class StreamLane {
     const lost = [...this.#pending];
     this.#pending.clear();
     this.#assemblies = new Assemblies();
-    this.#stopDeadlineTimer();
+    for (const [, pending] of lost) systemDeadlines.delete(pending);
     if (lost.length > 0) this.#log.warn("link lost", { calls: lost.length, why });
     for (const [id, pending] of lost) {
       const reason = pending.sent ? "LINK_LOST" : "LINK_DOWN";
@@ -437,44 +444,36 @@ export class StreamLane {
     }
   }
 
-  /**
-   * Fails the calls whose deadline has passed. While the peer is silent, an unsent call that can
-   * fail over is failed earlier, `connectWaitMs` after its start.
-   */
-  #expireCalls(): void {
-    const now = performance.now();
-    const isSilent = this.#stream?.state === "silent";
-    for (const [id, { deadlineAtMs, failoverStartedAtMs = now, sent }] of this.#pending) {
-      const isFailoverDue =
-        isSilent && !sent && now - failoverStartedAtMs >= limitsOf(this.#target).connectWaitMs;
-      if (deadlineAtMs > now && !isFailoverDue) continue;
-      this.#failCall(
-        id,
-        sent
-          ? failedReply(id, status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", "no answer in time")
-          : failedReply(id, status.UNAVAILABLE, "LINK_DOWN", "no connection in time"),
-      );
+  /** While the peer is silent, an unsent call that can fail over waits only for `connectWaitMs`. */
+  #failOver(): void {
+    const beforeMs = performance.now() - limitsOf(this.#target).connectWaitMs;
+    for (const [id, { failoverStartedAtMs = Infinity, sent }] of this.#pending) {
+      if (!sent && failoverStartedAtMs <= beforeMs) this.#expire(id);
     }
+  }
+
+  #expire(id: number): void {
+    this.#failCall(
+      id,
+      this.#pending.get(id)?.sent === true
+        ? failedReply(id, status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", "no answer in time")
+        : failedReply(id, status.UNAVAILABLE, "LINK_DOWN", "no connection in time"),
+    );
   }
 
   /** Ends a pending call with a local error, and queues a CANCEL for the peer. */
   #failCall(id: number, reply: WireReply): void {
     const pending = this.#pending.get(id);
     if (pending === undefined) return;
-    this.#removeCall(id);
+    this.#removeCall(id, pending);
     this.#outbox.add(bareCall(id, Method.CANCEL));
     pending.onReply(reply);
   }
 
-  #removeCall(id: number): void {
+  #removeCall(id: number, pending: PendingCall): void {
     this.#pending.delete(id);
     this.#assemblies.drop(id);
-    if (this.#pending.size === 0) this.#stopDeadlineTimer();
-  }
-
-  #stopDeadlineTimer(): void {
-    clearInterval(this.#deadlineTimer);
-    this.#deadlineTimer = undefined;
+    systemDeadlines.delete(pending);
   }
 
   /**
