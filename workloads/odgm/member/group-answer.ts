@@ -1,11 +1,10 @@
 // Messages between the replicas of a partition, as they arrive over the link.
-import { GroupMessageSchema } from "#api/gen/oaas-stream_pb.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
-import { decodeRequestAs } from "../base/request-checks.ts";
 import { EVERY_GROUP } from "./group-links.ts";
+import { decodeGroupMessage } from "./group-message.ts";
 import type { Member } from "./member.ts";
 import { CONTACT, encodeContact } from "./site-contacts.ts";
 
@@ -13,7 +12,8 @@ import { CONTACT, encodeContact } from "./site-contacts.ts";
 export function answerGroup(member: Member, call: DataCall, respond: Responder): void {
   if (!call.isFromMember)
     throw refuse("UNSUPPORTED", "replica messages are accepted over the link only");
-  const message = decodeRequestAs(GroupMessageSchema, call.request, "malformed group message");
+  const message = decodeGroupMessage(call.request);
+  if (message === undefined) throw refuse("INVALID_REQUEST", "malformed group message");
   const { collection, partition, from, to, payload } = message;
   if (to !== member.incarnation) {
     throw refuse("INCARNATION_MISMATCH", `this store is not ${to} but another one`);

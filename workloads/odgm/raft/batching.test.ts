@@ -33,7 +33,7 @@ async function started(members: readonly MemberId[], linkMs = 1) {
   return { grid, first };
 }
 
-it("answers frames at the next tick, beyond a megabyte at once, and when it closes", async () => {
+it("answers frames within 200 ms, beyond a megabyte at once, and when it closes", async () => {
   const { grid, first } = await started([A]);
   let answers = 0;
   const receive = (bytes: number): void => {
@@ -44,7 +44,7 @@ it("answers frames at the next tick, beyond a megabyte at once, and when it clos
   receive(10);
   receive(10);
   expect(answers).toBe(0);
-  await grid.time.pass(50);
+  await grid.time.pass(200);
   expect(answers).toBe(2);
   receive(2 ** 20);
   expect(answers).toBe(3);

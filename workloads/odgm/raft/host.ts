@@ -59,7 +59,9 @@ const SAMPLE_TICKS = 20;
 /** Ticks between two rounds in which leaderless replicas ask whether they have been removed. */
 const REMOVAL_CHECK_TICKS = 40;
 
-/** Frames of this total size are answered before the next tick, because their senders keep them. */
+/** Ticks between two rounds of answers to frames. A peer is down after five times as many. */
+const ANSWER_TICKS = 4;
+/** Frames of this total size are answered before that round, because their senders keep them. */
 const UNANSWERED_BYTES_MAX = 1 << 20;
 
 const PING: HostMessage = { kind: "ping" };
@@ -114,7 +116,7 @@ export class GroupHost implements ReplicaHost<Replica> {
   /** Replicas whose commands wait for the first check of the clock. Each tick tries them again. */
   private readonly awaitingClock = new Set<Replica>();
   /**
-   * The answers to the frames received since the last tick. Raft has acknowledgements of its own,
+   * The answers to the frames received since the last round. Raft has acknowledgements of its own,
    * so answering each frame at once would only double the messages of an entry.
    */
   private readonly answers: (() => void)[] = [];
@@ -566,7 +568,7 @@ export class GroupHost implements ReplicaHost<Replica> {
     for (const replica of this.awaitingClock) this.withCommands.add(replica);
     this.awaitingClock.clear();
     this.node.tick(nowMs);
-    this.answerFrames();
+    if (this.ticks % ANSWER_TICKS === 0) this.answerFrames();
     for (const replica of this.replicas.values()) if (replica.awaitsOutcomes) replica.tick();
     if (this.ticks % SAMPLE_TICKS === 0) {
       for (const replica of this.replicas.values())
