@@ -1,9 +1,10 @@
 // The metrics of the program, named by Prometheus' rules.
-import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "prom-client";
+import { collectDefaultMetrics, Counter, Gauge, Registry } from "prom-client";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { statusName } from "#workloads/platform/index.ts";
-import { Counts, FunctionRuns, LazyMap, type Count } from "#workloads/platform/metrics/index.ts";
+import type { Count, Timing } from "#workloads/platform/metrics/index.ts";
+import { Counts, FunctionRuns, LazyMap, Timings } from "#workloads/platform/metrics/index.ts";
 
 import { nodeTime } from "../base/timers.ts";
 import type { EventObserver } from "../events/dispatcher.ts";
@@ -52,15 +53,16 @@ export class OdgmMetrics implements CommitObserver, GroupObserver {
   readonly runs = new FunctionRuns(this.registry, nodeTime.clock);
   /** Counts of calls, by method and status code. */
   readonly #calls: LazyMap<Method, LazyMap<number, Count>>;
-  readonly #commitSeconds: Histogram;
-  readonly #commitWrites: Counter;
-  readonly #invocationSeconds: Histogram;
-  readonly #proposals: Counter;
-  readonly #entries: Counter;
-  readonly #proposedBytes: Counter;
-  readonly #raftCommitSeconds: Histogram;
+  readonly #commitSeconds: Timing;
+  readonly #commitWrites: Count;
+  /** Durations of function calls, by collection, function and status code. */
+  readonly #invocationSeconds: LazyMap<string, LazyMap<string, LazyMap<number, Timing>>>;
+  readonly #proposals: Count;
+  readonly #entries: Count;
+  readonly #proposedBytes: Count;
+  readonly #raftCommitSeconds: Timing;
   readonly #leaderChanges: Counter;
-  readonly #loopLagSeconds: Histogram;
+  readonly #loopLagSeconds: Timing;
   readonly #snapshots: Counter<"direction">;
   readonly #snapshotBytes: Counter<"direction">;
   readonly #eventTries: Counter;
@@ -76,45 +78,33 @@ export class OdgmMetrics implements CommitObserver, GroupObserver {
     const registers = [this.registry];
     collectDefaultMetrics({ register: this.registry });
     this.#calls = callsOf(this.registry);
-    this.#commitSeconds = new Histogram({
-      name: "odgm_commit_seconds",
-      help: "Duration of a group commit, including the sync",
-      buckets: SECONDS,
-      registers,
-    });
-    this.#commitWrites = new Counter({
-      name: "odgm_commit_writes_total",
-      help: "Records written by group commits",
-      registers,
-    });
-    this.#invocationSeconds = new Histogram({
-      name: "odgm_invocation_seconds",
-      help: "Duration of function calls, by function and gRPC code",
-      labelNames: [...ofClass, "function", "code"],
-      buckets: SECONDS,
-      registers,
-    });
+    const timing = (name: string, help: string): Timing =>
+      new Timings({ name, help, buckets: SECONDS, registers }).of({});
+    const count = (name: string, help: string): Count =>
+      new Counts({ name, help, registers }).of({});
+    this.#commitSeconds = timing(
+      "odgm_commit_seconds",
+      "Duration of a group commit, including the sync",
+    );
+    this.#commitWrites = count("odgm_commit_writes_total", "Records written by group commits");
+    this.#invocationSeconds = this.#invocationTimings();
     const counter = (name: string, help: string, labelNames: readonly string[] = []): Counter =>
       new Counter({ name, help, labelNames, registers });
-    this.#proposals = counter("odgm_raft_proposals_total", "Commands proposed to Raft groups");
-    this.#entries = counter("odgm_raft_entries_total", "Log entries with proposed commands");
-    this.#proposedBytes = counter("odgm_raft_proposed_bytes_total", "Bytes of proposed commands");
+    this.#proposals = count("odgm_raft_proposals_total", "Commands proposed to Raft groups");
+    this.#entries = count("odgm_raft_entries_total", "Log entries with proposed commands");
+    this.#proposedBytes = count("odgm_raft_proposed_bytes_total", "Bytes of proposed commands");
     this.#leaderChanges = counter(
       "odgm_raft_leader_changes_total",
       "Leader changes seen by replicas of this member",
     );
-    this.#raftCommitSeconds = new Histogram({
-      name: "odgm_raft_commit_seconds",
-      help: "Time from the proposal of a command here until it was committed and applied",
-      buckets: SECONDS,
-      registers,
-    });
-    this.#loopLagSeconds = new Histogram({
-      name: "odgm_loop_lag_seconds",
-      help: "Delay of the tick that is due every 50 ms",
-      buckets: SECONDS,
-      registers,
-    });
+    this.#raftCommitSeconds = timing(
+      "odgm_raft_commit_seconds",
+      "Time from the proposal of a command here until it was committed and applied",
+    );
+    this.#loopLagSeconds = timing(
+      "odgm_loop_lag_seconds",
+      "Delay of the tick that is due every 50 ms",
+    );
     this.#eventTries = new Counter({
       name: "odgm_event_tries_total",
       help: "Calls of triggers and timers by result",
@@ -238,14 +228,29 @@ export class OdgmMetrics implements CommitObserver, GroupObserver {
 
   /** Records a function's answer. */
   invoked(fn: string, { collection, status, milliseconds }: InvocationResult): void {
-    const labels = { ...this.#labelsOf(collection), function: fn, code: statusName(status) };
-    this.#invocationSeconds.observe(labels, milliseconds / 1000);
+    const functions = this.#invocationSeconds.get(this.#isGrid ? collection : "");
+    const timing = functions.get(fn).get(status);
+    timing.observe(milliseconds / 1000);
+  }
+
+  #invocationTimings(): LazyMap<string, LazyMap<string, LazyMap<number, Timing>>> {
+    const timings = new Timings({
+      name: "odgm_invocation_seconds",
+      help: "Duration of function calls, by function and gRPC code",
+      buckets: SECONDS,
+      registers: [this.registry],
+    });
+    const byCode = (collection: string, fn: string): LazyMap<number, Timing> =>
+      new LazyMap((status) =>
+        timings.of({ ...this.#labelsOf(collection), function: fn, code: statusName(status) }),
+      );
+    return new LazyMap((collection) => new LazyMap((fn) => byCode(collection, fn)));
   }
 
   proposed(commands: number, bytes: number): void {
-    this.#proposals.inc(commands);
-    this.#entries.inc();
-    this.#proposedBytes.inc(bytes);
+    this.#proposals.added += commands;
+    this.#entries.added += 1;
+    this.#proposedBytes.added += bytes;
   }
 
   commandApplied(milliseconds: number): void {
@@ -267,7 +272,7 @@ export class OdgmMetrics implements CommitObserver, GroupObserver {
 
   committed(writes: number, milliseconds: number): void {
     this.#commitSeconds.observe(milliseconds / 1000);
-    this.#commitWrites.inc(writes);
+    this.#commitWrites.added += writes;
   }
 }
 

@@ -4,5 +4,5 @@ export type { Ending } from "./endings.ts";
 export { functionLabelsOf, FunctionRuns } from "./function-runs.ts";
 export type { FunctionRun, RunCrash, RunSubject, Tally } from "./function-runs.ts";
 export { LazyMap } from "./lazy-map.ts";
-export { addMeasured, Counts, Timing } from "./series.ts";
+export { addMeasured, Counts, Timing, Timings } from "./series.ts";
 export type { Count, Line } from "./series.ts";
