@@ -4,32 +4,30 @@ import { GrpcFailure, status } from "../grpc/index.ts";
 import { Breaker } from "./breaker.ts";
 
 const ENDS = {
-  ok: () => Promise.resolve(new Uint8Array()),
-  down: () => Promise.reject(new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", "down")),
-  old: () =>
-    Promise.reject(
-      new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", "any words", {
-        details: { needsRollout: true },
-      }),
-    ),
-  late: () =>
-    Promise.reject(new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", "late")),
+  ok: new Uint8Array(),
+  down: new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", "down"),
+  old: new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", "any words", {
+    details: { needsRollout: true },
+  }),
+  late: new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", "late"),
 };
 
 /** A call that ends in this way, one that never ends, or a pause in milliseconds. */
 type Step = keyof typeof ENDS | "hangs" | number;
 
-async function isAdmittedAfter(steps: readonly Step[]): Promise<boolean> {
+function isAdmittedAfter(steps: readonly Step[]): boolean {
   let nowMs = 0;
   const settings = { callsMin: 3, windowMs: 10_000, failedPercent: 50, openMs: 1_000 };
   const breaker = new Breaker(settings, { monotonicMs: () => nowMs });
   for (const step of steps) {
     if (typeof step === "number") nowMs += step;
-    else if (step === "hangs") void breaker.run(() => new Promise(() => undefined));
-    else await Promise.allSettled([breaker.run(ENDS[step])]);
+    else {
+      const admission = breaker.begin();
+      if (step === "hangs" || admission instanceof GrpcFailure) continue;
+      breaker.end(admission, ENDS[step]);
+    }
   }
-  const [last] = await Promise.allSettled([breaker.run(ENDS.ok)]);
-  return last.status === "fulfilled";
+  return !(breaker.begin() instanceof GrpcFailure);
 }
 
 describe("the breaker of a function", () => {
@@ -45,8 +43,8 @@ describe("the breaker of a function", () => {
     ["a failed probe and another pause", [...opened, 1_000, "down", 1_000]],
     ["a probe that has outlasted a pause", [...opened, 1_000, "hangs", 1_000]],
     ["a recovery and one more failure", [...opened, 1_000, "ok", "down"]],
-  ])("admits a call after %s", async (_, steps) => {
-    expect(await isAdmittedAfter(steps)).toBe(true);
+  ])("admits a call after %s", (_, steps) => {
+    expect(isAdmittedAfter(steps)).toBe(true);
   });
 
   it.each<[string, Step[]]>([
@@ -54,7 +52,7 @@ describe("the breaker of a function", () => {
     ["a part of the pause", [...opened, 999]],
     ["a probe that is still running", [...opened, 1_000, "hangs"]],
     ["a failed probe", [...opened, 1_000, "down", 999]],
-  ])("rejects a call after %s", async (_, steps) => {
-    expect(await isAdmittedAfter(steps)).toBe(false);
+  ])("rejects a call after %s", (_, steps) => {
+    expect(isAdmittedAfter(steps)).toBe(false);
   });
 });

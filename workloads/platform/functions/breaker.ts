@@ -40,7 +40,7 @@ export class Breaker {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #circuit: Circuit;
   #window: Bucket[] = [];
-  /** When `run` admitted the latest probe. */
+  /** When `begin` admitted the latest probe. */
   #probedAtMs = 0;
 
   constructor(settings: BreakerSettings, clock: Pick<Clock, "monotonicMs"> = systemClock) {
@@ -49,8 +49,8 @@ export class Breaker {
     this.#circuit = new Circuit(() => settings.openMs);
   }
 
-  /** Starts the call synchronously, or rejects with FUNCTION_UNAVAILABLE without starting it. */
-  async run(start: () => Promise<Uint8Array>): Promise<Uint8Array> {
+  /** Admits a call, whose end must be reported to {@link end}, or returns FUNCTION_UNAVAILABLE. */
+  begin(): Admission | GrpcFailure {
     const nowMs = this.#clock.monotonicMs();
     // A probe is a user's call. It may run for minutes, or wait for a call of the same function.
     if (nowMs - this.#probedAtMs >= this.#settings.openMs) this.#circuit.release("probe");
@@ -58,21 +58,18 @@ export class Breaker {
     if (admission === "probe") this.#probedAtMs = nowMs;
     if (admission === undefined) {
       const text = "the function could not be reached just now: calls of it are held back";
-      throw new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", text);
+      return new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", text);
     }
     this.#bucketAt(nowMs).calls += 1;
-    try {
-      const answer = await start();
-      this.#answered();
-      return answer;
-    } catch (cause) {
-      if (isAway(cause)) this.#failed(admission);
-      // Any other outcome of an older call, such as a cancellation, is no evidence of a recovery.
-      else if (admission === "probe") this.#answered();
-      throw cause;
-    } finally {
-      this.#circuit.release(admission);
-    }
+    return admission;
+  }
+
+  /** Counts the result of an admitted call. */
+  end(admission: Admission, result: Uint8Array | GrpcFailure): void {
+    if (isAway(result)) this.#failed(admission);
+    // Any other failure of an older call, such as a cancellation, is no evidence of a recovery.
+    else if (admission === "probe" || !(result instanceof GrpcFailure)) this.#answered();
+    this.#circuit.release(admission);
   }
 
   #answered(): void {

@@ -129,6 +129,7 @@ const PATHS = {
 };
 
 const NOTHING = Buffer.alloc(0);
+const SOON = Promise.resolve();
 const SWEEP_MS = 10_000;
 /** Calls faster than this share a few connections. Overloaded pods make calls slower. */
 const FAST_CALL_MS = 5;
@@ -279,22 +280,20 @@ export class FunctionPool {
     }
     let isCancelled = false;
     let cancel = (): void => undefined;
-    let mayBeSent = false;
-    let ranOn: string | undefined;
-    const ended = (result: Uint8Array | GrpcFailure): void => {
-      const judged = watched?.judge(result, mayBeSent, ranOn) ?? { result, maybeSent: mayBeSent };
-      if (!isCancelled) done(judged.result, judged.maybeSent, ranOn);
-    };
-    const start = (): Promise<Uint8Array> =>
-      new Promise((resolve, reject) => {
-        cancel = this.#send(upstream, call, watched, (result, maybeSent, revision) => {
-          mayBeSent = maybeSent;
-          ranOn = revision;
-          if (result instanceof GrpcFailure) reject(result);
-          else resolve(result);
-        });
+    // `done` may start further calls, so it must not run inside the connection's own code.
+    const ended: FunctionDone = (result, maybeSent, revision) =>
+      void SOON.then(() => {
+        const judged = watched?.judge(result, maybeSent, revision) ?? { result, maybeSent };
+        if (!isCancelled) done(judged.result, judged.maybeSent, revision);
       });
-    upstream.breaker.run(start).then(ended, (cause: unknown) => ended(failureOf(cause)));
+    const admission = upstream.breaker.begin();
+    if (admission instanceof GrpcFailure) ended(admission, false);
+    else {
+      cancel = this.#send(upstream, call, watched, (result, maybeSent, revision) => {
+        upstream.breaker.end(admission, result);
+        ended(result, maybeSent, revision);
+      });
+    }
     return () => {
       isCancelled = true;
       cancel();
@@ -538,9 +537,4 @@ function retire(upstream: Upstream, nowMs: number): void {
   for (const { connection } of over) connection.close();
   upstream.places = upstream.places.filter((place) => !over.includes(place));
   markSpares(upstream.places);
-}
-
-function failureOf(cause: unknown): GrpcFailure {
-  if (!(cause instanceof GrpcFailure)) throw cause;
-  return cause;
 }
