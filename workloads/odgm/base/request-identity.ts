@@ -35,8 +35,7 @@ export function identityOf(call: DataCall, write: ObjectWrite): RequestIdentity 
   }
   // The method is part of the digest, because a different method has a different response and so is
   // a different request.
-  const digest = xxh128Text(utf8Encode(`${method} ${requestFingerprintInput(write)}`));
-  const fingerprint = Buffer.from(digest, "latin1").toString("hex");
+  const fingerprint = xxh128Text(utf8Encode(`${method} ${requestFingerprintInput(write)}`), "hex");
   return { kind: "key", key, fingerprint, slot: slotOf(xxh3, write.id) };
 }
 

@@ -314,7 +314,7 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     const { index, bytes, digest, unwritten: changes } = this;
     const writes: StoreWrite[] = [];
     changes.forEach((one, text) => {
-      writes.push({ key: textBytes(text), value: one.value, index: one.index });
+      writes.push({ key: textBytes(text), text, value: one.value, index: one.index });
     });
     if (seal !== undefined) {
       const value = encodeStateRecord({ applied: index, bytes, digest, sealed: seal() });

@@ -119,7 +119,7 @@ export class Committer {
     batch.expectsWrite = false;
     batch.members.add(member);
     for (const write of writes) {
-      batch.writes.set(byteText(write.key), write);
+      batch.writes.set(write.text ?? byteText(write.key), write);
       batch.bytes += writeBytes(write);
     }
     this.#schedule();

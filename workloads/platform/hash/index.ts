@@ -17,7 +17,7 @@ export const xxh3: Hasher = (data) => {
  * XXH3 128-bit, seed 0, as a text of 16 characters U+0000 to U+00FF. Reads `data` only during the
  * call.
  */
-export function xxh128Text(data: Uint8Array): string {
+export function xxh128Text(data: Uint8Array, encoding: "hex" | "latin1" = "latin1"): string {
   const view = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
-  return xxhash.XXHash128.hash(view).toString("latin1");
+  return xxhash.XXHash128.hash(view).toString(encoding);
 }

@@ -290,6 +290,7 @@ const CODECS: { readonly [Name in keyof Values]: Codec<Values[Name]> } = {
   },
 };
 const NAMES = Object.keys(CODECS) as readonly (keyof Values)[];
+const BITS: ReadonlyMap<string, number> = new Map(NAMES.map((name, at) => [name, 1 << at]));
 const SEED_BIT = 1 << NAMES.indexOf("seed");
 
 /** The oldest call format that has the fields with these bits. */
@@ -300,11 +301,14 @@ export function formatOfDetails(bits: number): number {
 
 /** The bits of the fields that are present; 0 if format 1 can express the record or command. */
 export function detailBitsOf(of: object): number {
-  const details: Details = of;
-  return NAMES.reduce((bits, name, at) => {
-    const value = details[name];
-    return value === undefined || value === false ? bits : bits | (1 << at);
-  }, 0);
+  const details: Readonly<Record<string, unknown>> = of as Details;
+  let bits = 0;
+  // Looking up each name, of which nearly all are absent, takes several times as long.
+  for (const name in details) {
+    const bit = BITS.get(name);
+    if (bit !== undefined && details[name] !== undefined && details[name] !== false) bits |= bit;
+  }
+  return bits;
 }
 
 /** Writes the fields that a record or command has. */

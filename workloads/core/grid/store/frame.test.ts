@@ -37,7 +37,8 @@ describe("a frame", () => {
     const { bytes, records } = encodeFrame(identity, mark, writes);
     expect(bytes.byteLength % 8).toBe(0);
     const found = readFrame(identity, segmentWith(bytes), place);
-    expect(found).toMatchObject({ kind: "frame", frame: { ...mark, records } });
+    const stored = records.map(({ key, sealed }) => ({ key, sealed }));
+    expect(found).toMatchObject({ kind: "frame", frame: { ...mark, records: stored } });
     const opened = records.map(({ key: of, sealed }) =>
       sealed === undefined ? undefined : openSealed(testCrc32, of, sealed),
     );

@@ -44,6 +44,8 @@ export interface LogIdentity {
 /** One change as the log keeps it. */
 export interface LogRecord {
   readonly key: Uint8Array;
+  /** See {@link StoreWrite.text}. */
+  readonly text?: string | undefined;
   /** The sealed value, as a view of the frame's bytes. Undefined if the key is removed. */
   readonly sealed: Uint8Array | undefined;
 }
@@ -212,7 +214,7 @@ function writeRecord(
   write: StoreWrite,
 ): { readonly record: LogRecord; readonly end: number } {
   const { bytes, view, at } = into;
-  const { key, expiresAtMs } = write;
+  const { key, text, index, expiresAtMs } = write;
   const value = write.value ?? EMPTY;
   view.setUint8(at, write.value === undefined ? REMOVED : 0);
   view.setUint16(at + 1, key.byteLength);
@@ -220,9 +222,9 @@ function writeRecord(
   const keyAt = at + RECORD_HEADER_BYTES;
   const sealedAt = keyAt + key.byteLength;
   bytes.set(key, keyAt);
-  const end = writeSealed(crc32, { bytes, keyAt }, { ...write, value });
+  const end = writeSealed(crc32, { bytes, keyAt }, { key, value, index, expiresAtMs });
   const sealed = write.value === undefined ? undefined : bytes.subarray(sealedAt, end);
-  return { record: { key, sealed }, end };
+  return { record: { key, text, sealed }, end };
 }
 
 function readRecords(payload: Uint8Array): readonly LogRecord[] {

@@ -69,8 +69,7 @@ export class Overlay implements Layer {
   }
 
   /** Applies one log record, and returns the {@link byteText} of its key. */
-  apply({ key, sealed }: LogRecord): string {
-    const text = byteText(key);
+  apply({ key, text = byteText(key), sealed }: LogRecord): string {
     const place =
       sealed === undefined
         ? REMOVED

@@ -7,6 +7,8 @@ import { PlatformError, ropeBytes, type Rope } from "#api/base/index.ts";
 export interface StoreWrite {
   /** 1 to {@link STORE_KEY_BYTES_MAX} bytes, below {@link RESERVED_KEYS_START}. */
   readonly key: Uint8Array;
+  /** The `byteText` of the key, if the writer has it anyway. */
+  readonly text?: string | undefined;
   readonly value: Uint8Array | Rope | undefined;
   /** Index of the operation in its shard, below 2^53; kept and checksummed with the value. */
   readonly index: number;

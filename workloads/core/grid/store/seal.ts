@@ -14,7 +14,7 @@ export interface Sealable {
   /** The index of the write, which must be below 2^53. */
   readonly index: number;
   /** The expiry time, in milliseconds since the epoch. */
-  readonly expiresAtMs?: number;
+  readonly expiresAtMs?: number | undefined;
 }
 
 /** A value with the fields decoded from its seal. */

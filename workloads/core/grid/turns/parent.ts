@@ -46,7 +46,8 @@ export function withParent(headers: Headers, parent: Parent): Headers {
  * parent beside a new lock name, so a parent counts only if it matches the newest name.
  */
 export function parentOf(headers: Headers): Parent | undefined {
-  const fields = FIELDS.exec(PARENT.read(headers) ?? "");
+  const text = PARENT.read(headers);
+  const fields = text === undefined ? null : FIELDS.exec(text);
   if (fields === null) return undefined;
   const [, turn = "", lock = "", age = "", durable, partition, namespace = "", name = ""] = fields;
   const cls = unescapeId(name);

@@ -2,7 +2,6 @@
 // detects a reused idempotency key.
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 
-import { utf8Encode } from "#api/base/index.ts";
 import { InvocationState, InvocationStatusSchema } from "#api/gen/oaas-invocation_pb.ts";
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
 import {
@@ -30,10 +29,8 @@ const INVOCATION_ID_FIELD = 4;
  * because the last occurrence of a protobuf field wins.
  */
 export function withInvocationId(response: Uint8Array, id: string): Uint8Array {
-  return Buffer.concat([
-    response,
-    new WireWriter().bytes(INVOCATION_ID_FIELD, utf8Encode(id)).finish(),
-  ]);
+  const writer = new WireWriter(response.byteLength + id.length + 32);
+  return writer.raw(response).text(INVOCATION_ID_FIELD, id).finish();
 }
 
 /** Separates the runner's report from an answer, because callers must not see it. */
@@ -156,6 +153,6 @@ function isSuccess(result: InvocationResult): boolean {
 export function invocationFingerprint(method: Method, request: Uint8Array): string {
   // The request of a call on the class also decodes with this schema; it has no `objectId`.
   const { clsId, fnId, objectId, payload } = fromBinary(ObjectInvocationRequestSchema, request);
-  const head = utf8Encode(JSON.stringify([method, clsId, fnId, objectId ?? null]));
-  return Buffer.from(xxh128Text(Buffer.concat([head, payload])), "latin1").toString("hex");
+  const head = Buffer.from(JSON.stringify([method, clsId, fnId, objectId ?? null]));
+  return xxh128Text(Buffer.concat([head, payload]), "hex");
 }

@@ -32,11 +32,13 @@ export function parseEntry({ entries, notes }: ObjectState, key: string): unknow
 
 /** The part of a batch that writes these entries. */
 export function setOf(entries: Entries): Pick<Batch, "set" | "notes"> {
-  const all = [...entries];
-  return {
-    set: Object.fromEntries(all.map(([key, { json }]) => [key, json])),
-    notes: new Map(all.flatMap(([key, { note }]) => (note === "" ? [] : [[key, note]]))),
-  };
+  const texts: [string, string][] = [];
+  const notes = new Map<string, string>();
+  for (const [key, { json, note }] of entries) {
+    texts.push([key, json]);
+    if (note !== "") notes.set(key, note);
+  }
+  return { set: Object.fromEntries(texts), notes };
 }
 
 /** Gives a new object copies of its initial values, which may be constants of its module. */

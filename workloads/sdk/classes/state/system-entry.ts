@@ -47,9 +47,19 @@ export interface SystemEntry {
   readonly others: Readonly<Record<string, unknown>>;
 }
 
+/** The state of an object without the entry, which is the usual one. */
+const NO_ENTRY: SystemEntry = {
+  alarms: new Map(),
+  migrations: 0,
+  tables: new Map(),
+  isDestroyed: false,
+  others: {},
+};
+
 /** Reads the entry; everything is empty if there is none. */
 export function parseSystemEntry(stored: ObjectState | undefined): SystemEntry {
   const entry = stored === undefined ? undefined : parseEntry(stored, SYSTEM_ENTRY);
+  if (entry === undefined) return NO_ENTRY;
   const { alarms, migrations, tables, destroyed, ...others } = partsOf(entry);
   const records = Object.entries(partsOf(tables));
   return {
@@ -64,6 +74,8 @@ export function parseSystemEntry(stored: ObjectState | undefined): SystemEntry {
 /** The JSON of the entry; undefined if the object needs none. */
 export function encodeSystemEntry(entry: SystemEntry): string | undefined {
   const { alarms, migrations, tables, isDestroyed, others } = entry;
+  const hasParts = alarms.size + migrations + tables.size > 0 || isDestroyed;
+  if (!hasParts && others === NO_ENTRY.others) return undefined;
   const records = [...tables].map(([name, { rows, next, sum, backlog }]): [string, object] => [
     name,
     {
