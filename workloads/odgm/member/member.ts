@@ -362,6 +362,8 @@ export class Member {
         assert(checkSpec(spec) === undefined, "the configuration of a fixed member was checked");
         await prepare(spec);
       }
+      // A shard that `withhold` has closed must find its last writes when it opens again.
+      await host.committer.drain();
       for (const spec of specs) this.#serve(host, spec);
       this.#withheld = undefined;
       this.#changed();
