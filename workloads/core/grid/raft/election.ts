@@ -8,6 +8,18 @@ import { voteResult } from "./quorum.ts";
 import { appendEmpty } from "./replicate.ts";
 import type { MemberId } from "./types.ts";
 
+/** The election timeout doubles at most this often. */
+const DOUBLINGS_MAX = 4;
+
+/**
+ * The ticks after which this replica campaigns. A vote waits for the voter's disk, which may take
+ * longer than the timeout, so each term that ends without a leader doubles it.
+ */
+export function campaignTicks(core: GroupCore): number {
+  const lostTerms = core.settings.eagerElections ? Math.max(0, core.leaderlessTerms - 1) : 0;
+  return core.electionTimeout * 2 ** Math.min(lostTerms, DOUBLINGS_MAX);
+}
+
 /** True if this replica may become leader. */
 export function isPromotable(core: GroupCore): boolean {
   return isVoter(core.config, core.self) && !core.suspect && !core.log.isRestoring;

@@ -24,7 +24,7 @@ import type {
   RoleChange,
   SnapshotRequest,
 } from "./effects.ts";
-import { campaign, mayCampaign, recordVote, tickPreCandidate } from "./election.ts";
+import { campaignTicks, campaign, mayCampaign, recordVote, tickPreCandidate } from "./election.ts";
 import { healIfWhole } from "./follower.ts";
 import {
   handleSnapshotSent,
@@ -269,8 +269,10 @@ export class RaftGroup {
       core.proposalOutcomes.push({ kind: "unknown", id });
     }
     core.abortReads(core.reads.tick(electionTicks));
+    // Votes and requests for votes leave only after a sync, and that time is not the others' fault.
+    if (core.settings.eagerElections && core.lead === undefined && this.pendingWrites > 0) return;
     core.electionElapsed += 1;
-    if (core.electionElapsed < core.electionTimeout || !mayCampaign(core)) {
+    if (core.electionElapsed < campaignTicks(core) || !mayCampaign(core)) {
       tickPreCandidate(core);
       return;
     }

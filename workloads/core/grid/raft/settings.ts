@@ -21,7 +21,7 @@ export interface RaftSettings {
   /**
    * Speeds up elections: pre-votes are repeated after every missed heartbeat, one of two
    * simultaneous pre-candidates yields, and a member that refuses because its log is longer
-   * campaigns itself. etcd behaves as with false.
+   * campaigns itself. The timeout also allows for slow disks. etcd behaves as with false.
    */
   readonly eagerElections: boolean;
   /** Allows reads of mode `lease`. A replica then grants no vote in its first electionTicks. */
