@@ -36,6 +36,8 @@ export const CALLS_FAILING = "CallsFailing";
 export const CONNECTIONS_FAILING = "ConnectionsFailing";
 /** The system clock of a data pod has stepped, or differs from those of the other data pods. */
 export const CLOCK_SKEWED = "ClockSkewed";
+/** Writes of a data pod wait for its disk for seconds. */
+export const DISK_STALLED = "DiskStalled";
 /** OPackage, ClassRuntime, OdgmCollection, only while true: an index cannot answer queries yet. */
 export const INDEX_PENDING = "IndexPending";
 /** OPackage, ClassRuntime, OdgmCollection, only while true: a volume is below `storage.size`. */

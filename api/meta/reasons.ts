@@ -95,6 +95,7 @@ export const REASONS = {
   Unreachable: "Unreachable",
   ConnectionFailed: "ConnectionFailed",
   ClockSkew: "ClockSkew",
+  SlowWrites: "SlowWrites",
   NodeNotReady: "NodeNotReady",
   /** An autoscaler manages the node. */
   Autoscaled: "Autoscaled",

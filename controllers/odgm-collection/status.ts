@@ -27,6 +27,7 @@ import { callsConditions } from "./status/calls.ts";
 import { failingFunctions } from "./status/failing-functions.ts";
 import { indexConditions } from "./status/indexes.ts";
 import { clockConditions } from "./status/clocks.ts";
+import { diskConditions } from "./status/disks.ts";
 import { connectionConditions, failingConnections } from "./status/connections.ts";
 import type { ConversionEvent } from "./status/conversion.ts";
 import {
@@ -243,6 +244,7 @@ function drafts(
     ...callsConditions(observed, summary.serving === summary.total),
     ...connectionConditions(observed),
     ...clockConditions(observed),
+    ...diskConditions(observed),
     ...indexConditions(observed),
     ...storageConditions(observed, plan),
     ...(told === undefined

@@ -8,6 +8,7 @@ interface WithConditions {
 const POD_FAULTS = [
   conditions.CONNECTIONS_FAILING,
   conditions.CLOCK_SKEWED,
+  conditions.DISK_STALLED,
   conditions.INDEX_PENDING,
   conditions.STORAGE_GROWING,
   conditions.STORAGE_OVERSIZED,

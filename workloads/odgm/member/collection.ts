@@ -392,7 +392,7 @@ export class ServedCollection {
    * A local replica that the generation no longer names stays until its group has removed it,
    * because it may be the leader that performs the membership change. If it has failed, it stays
    * too but is not returned, so that calls go to the other members. A failed replica that is named
-   * again is replaced once its group does without it.
+   * is replaced once its group does without it.
    */
   #raftShardFor(partition: number, isHere: boolean): RaftShard | undefined {
     const { groups, incarnation, ordinal } = this.#host;

@@ -269,7 +269,7 @@ export class Member {
   }
 
   /** The host of its Raft groups; undefined before the store is open. */
-  get groups(): Pick<GroupHost, "departure" | "stats"> | undefined {
+  get groups(): Pick<GroupHost, "departure" | "isStalled" | "needsRestart" | "stats"> | undefined {
     return this.#open?.host.groups;
   }
 
@@ -470,6 +470,7 @@ export class Member {
     const hasher = xxh3Direct;
     // The incarnation names the member in all its groups.
     const groups = new GroupHost(incarnation as MemberId, {
+      onStall: () => this.#changed(),
       store,
       committer,
       links: groupLinks(this.peers, incarnation as MemberId),

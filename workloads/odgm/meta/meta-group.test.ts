@@ -8,7 +8,7 @@ import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSiteSchema, CollectionSpecSchema, RaftRole } from "#api/gen/oaas-admin_pb.ts";
 import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
-import type { Effects, MemberId } from "#workloads/core/grid/raft/index.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import { systemKey } from "#workloads/core/grid/store/index.ts";
 
 import { META_GROUP } from "../raft/group.ts";
@@ -262,8 +262,7 @@ describe("a group of three voters", () => {
   it("replaces a failed voter that is named again before its removal is confirmed", async () => {
     const village = await three();
     const replica = village.grid.members.get(C)?.host.group(META_GROUP) as Replica;
-    const none = { proposals: [], apply: [], reads: [], traces: [] };
-    replica.runEffects({ ...none, halted: "level" } as Partial<Effects> as Effects);
+    replica["fail"]("cannot apply");
     village.grid.isolate(C, true);
     await village.bring(A, 2n, spec([A, B, C], [A]));
     await village.reached(3n);

@@ -21,6 +21,7 @@ import {
   startHealthServer,
 } from "#workloads/platform/index.ts";
 
+import { RaftShard } from "../shards/raft/raft-shard.ts";
 import { addBackup } from "../backup/server/service.ts";
 import type { ConnectionChecks } from "../member/connection-checks.ts";
 import type { FixedMember } from "../member/fixed-member.ts";
@@ -147,6 +148,7 @@ export function startHealth(
   options: ServerOptions,
   metrics: OdgmMetrics,
   functionUse: UseReporter,
+  member: Member,
   fixed: FixedMember | undefined,
 ) {
   const { healthListen } = options.config;
@@ -155,9 +157,18 @@ export function startHealth(
     listen: healthListen,
     registry: metrics.registry,
     functionUse,
+    live: () => livenessProblem(member),
     ready: () => fixed?.problem,
     log: options.log,
   });
+}
+
+/** Shards other than Raft's may have no replica elsewhere, so their pod is not restarted. */
+function livenessProblem({ groups, collections }: Member): string | undefined {
+  if (groups?.needsRestart !== true) return undefined;
+  const shards = collections.flatMap((collection) => collection.shards);
+  const isSpared = shards.every((shard) => shard instanceof RaftShard);
+  return isSpared ? "no write has reached the disk for minutes" : undefined;
 }
 
 /** Refuses new calls, and gives the running ones `drainMs` to finish. */

@@ -146,6 +146,10 @@ export class FailureDetector {
     return this.peers.get(member)?.note.isResigned ?? false;
   }
 
+  isSlow(member: MemberId): boolean {
+    return this.peers.get(member)?.note.isSlow === true;
+  }
+
   diskOf(member: MemberId): DiskRoom {
     return this.peers.get(member)?.note.disk ?? "room";
   }

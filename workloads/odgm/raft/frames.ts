@@ -43,12 +43,15 @@ const NAME_BYTES_MAX = 64;
 const RESIGNED = 1;
 const FULL = 2;
 const OVERFULL = 4;
+const SLOW = 8;
 
 /** The status that a member reports about itself in every message. */
 export interface PeerNote {
   /** Set while the member refuses leadership. */
   readonly isResigned: boolean;
   readonly disk: DiskRoom;
+  /** See `DiskWatch`. Earlier releases never set it. */
+  readonly isSlow?: boolean | undefined;
 }
 
 /** A record of a snapshot. A record without a value is a deletion. */
@@ -191,16 +194,16 @@ export function itemBytes(item: SnapshotItem): number {
   return item.key.byteLength + (item.value?.byteLength ?? 0) + 16;
 }
 
-function noteByte({ isResigned, disk }: PeerNote): number {
+function noteByte({ isResigned, disk, isSlow }: PeerNote): number {
   const full = disk === "room" ? 0 : disk === "full" ? FULL : FULL | OVERFULL;
-  return (isResigned ? RESIGNED : 0) | full;
+  return (isResigned ? RESIGNED : 0) | full | (isSlow === true ? SLOW : 0);
 }
 
 /** Decodes a note, and ignores the bits that a later release may add. */
 function readNote(reader: ByteReader): PeerNote {
   const bits = reader.byte();
   const disk = (bits & OVERFULL) > 0 ? "overfull" : (bits & FULL) > 0 ? "full" : "room";
-  return { isResigned: (bits & RESIGNED) > 0, disk };
+  return { isResigned: (bits & RESIGNED) > 0, disk, isSlow: (bits & SLOW) > 0 || undefined };
 }
 
 function readBody(reader: ByteReader, kind: HostMessage["kind"]): HostMessage | undefined {

@@ -10,7 +10,7 @@
 // makes one commit and sends one frame to each peer. One failure detector watches the peers for all
 // groups, which lets idle groups sleep. Turns have a time budget, and committed entries are applied
 // in separate turns, after the writes and messages have left.
-import { assert, joined, ropeBytes, type CancelTimer } from "#api/base/index.ts";
+import { assert, backoffMs, joined, ropeBytes, type CancelTimer } from "#api/base/index.ts";
 import {
   decodeFrame,
   DEFAULT_SETTINGS,
@@ -31,6 +31,7 @@ import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
 import type { DiskRoom } from "../storage/disk-guard.ts";
 import { ClockProbes } from "./clock-probes.ts";
 import { Departure } from "./departure.ts";
+import { DiskWatch } from "./disk-watch.ts";
 import { FailureDetector } from "./failure-detector.ts";
 import type { HostMessage, PeerNote } from "./frames.ts";
 import { decodeAnswer, decodeMessage, encodeAnswer, encodeMessage, partsOf } from "./frames.ts";
@@ -63,6 +64,9 @@ const REMOVAL_CHECK_TICKS = 40;
 const ANSWER_TICKS = 4;
 /** Frames of this total size are answered before that round, because their senders keep them. */
 const UNANSWERED_BYTES_MAX = 1 << 20;
+
+/** The pause before a group's failed replica is replaced again. Each needs a whole snapshot. */
+const REPLACEMENT_BACKOFF = { baseMs: 10_000, maxMs: 600_000 };
 
 const PING: HostMessage = { kind: "ping" };
 
@@ -121,6 +125,9 @@ export class GroupHost implements ReplicaHost<Replica> {
    */
   private readonly answers: (() => void)[] = [];
   private unansweredBytes = 0;
+  private readonly diskWatch: DiskWatch;
+  /** By group, how often a failed replica was replaced, and when the next may be. */
+  private readonly replaced = new Map<GroupId, { count: number; nextAtMs: number }>();
   private readonly sweeper: Sweeper;
   private readonly sender: SnapshotSender;
   private readonly receiver: SnapshotReceiver;
@@ -152,9 +159,11 @@ export class GroupHost implements ReplicaHost<Replica> {
       self,
       world,
       views: () => [...this.replicas.values()].map((replica) => replica.view()),
-      isResigned: (member) => this.detector.isResigned(member),
+      // A stalled member resigns too, but is not about to stop.
+      isResigned: (member) => this.detector.isResigned(member) && !this.detector.isSlow(member),
       ask: (to, answered) => this.sendMessage(to, "control", { kind: "leave" }, answered),
     });
+    this.diskWatch = new DiskWatch(world.committer);
     this.sweeper = new Sweeper(world, LOG_MEMBER);
     this.receiver = new SnapshotReceiver(world, this.sweeper);
     this.sender = new SnapshotSender({
@@ -226,9 +235,37 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.schedule();
   }
 
-  /** True while this member avoids leadership because of {@link resign}. */
+  /** True while this member avoids leadership, because of {@link resign} or a stalled disk. */
   get isResigned(): boolean {
-    return this.world.clock.monotonicMs() < this.resignedUntilMs;
+    return this.isStalled || this.world.clock.monotonicMs() < this.resignedUntilMs;
+  }
+
+  /** True while writes wait for the disk for seconds; see {@link DiskWatch}. */
+  get isStalled(): boolean {
+    return this.diskWatch.isStalled;
+  }
+
+  /**
+   * True if the disk hangs, and all groups have a leader and a majority without this member. Every
+   * other member must be well, so that two never restart together.
+   */
+  get needsRestart(): boolean {
+    if (!this.diskWatch.isHung || this.replicas.size === 0) return false;
+    const { detector, self } = this;
+    const isUnwell = (member: MemberId): boolean =>
+      detector.isDown(member) || detector.isSlow(member) || detector.isResigned(member);
+    const isSpared = ({ leader, config }: Replica): boolean =>
+      leader !== undefined && leader !== self && config.voters.length > 2;
+    return ![...detector.members].some(isUnwell) && [...this.replicas.values()].every(isSpared);
+  }
+
+  private watchDisk(): void {
+    if (!this.diskWatch.tick()) return;
+    const { log, onStall } = this.world;
+    if (this.isStalled) log.warn("the disk stalls, so faster members take over the leadership");
+    else log.info("the disk no longer stalls");
+    this.reviewLeadership();
+    onStall?.();
   }
 
   /** Closes all replicas and stops the clock. Writes already queued for the disk still complete. */
@@ -451,7 +488,7 @@ export class GroupHost implements ReplicaHost<Replica> {
   }
 
   private get ownStatus(): PeerNote {
-    return { isResigned: this.isResigned, disk: this.disk };
+    return { isResigned: this.isResigned, disk: this.disk, isSlow: this.diskWatch.isSlow };
   }
 
   private onPeerActivity(member: MemberId, note: PeerNote): void {
@@ -564,6 +601,7 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.world.observer.loopLag(Math.max(0, gapMs - tickMs));
     if (this.arePeersStale) this.refreshPeers();
     this.checkPeers(nowMs, Math.max(0, gapMs - tickMs));
+    this.watchDisk();
     this.clockProbes.tick(nowMs, this.detector.members, () => this.ownStatus);
     for (const replica of this.awaitingClock) this.withCommands.add(replica);
     this.awaitingClock.clear();
@@ -593,13 +631,20 @@ export class GroupHost implements ReplicaHost<Replica> {
     for (const replica of this.replicas.values()) {
       const { mayBeRemoved, awaitsReplacement, isStuckWithoutLeader, wanted } = replica.leadership;
       if (!mayBeRemoved && !isStuckWithoutLeader) continue;
-      const kind = awaitsReplacement ? "failed" : "removed";
+      const { count = 0, nextAtMs = 0 } = this.replaced.get(replica.id) ?? {};
+      const asksForReplacement = awaitsReplacement && this.nowMs() >= nextAtMs;
+      const kind = asksForReplacement ? "failed" : "removed";
       for (const member of wanted.members) {
         if (member === this.self) continue;
         this.sendMessage(member, "control", { kind, group: replica.id }, (isRemoved) => {
           // A desired member that is not in the configuration has not been removed; it has yet to
           // join.
-          if (isRemoved === true && (mayBeRemoved || awaitsReplacement)) replica.markRemoved();
+          if (isRemoved !== true || !(mayBeRemoved || asksForReplacement)) return;
+          if (asksForReplacement) {
+            const pauseMs = backoffMs(REPLACEMENT_BACKOFF, count);
+            this.replaced.set(replica.id, { count: count + 1, nextAtMs: this.nowMs() + pauseMs });
+          }
+          replica.markRemoved();
         });
       }
     }

@@ -15,6 +15,7 @@ type Input = Parameters<RaftNode["step"]>[1];
 
 /** A replica whose view the test controls. */
 class TestReplica implements LeadershipReplica {
+  hasNewerData = false;
   readonly log = silentLogger;
   isLeading = false;
   isSuspect = false;
@@ -70,6 +71,7 @@ function leading(wanted: readonly MemberId[] = ALL) {
   const host = {
     self: SELF,
     isResigned: false,
+    isStalled: false,
     disk: "room" as const,
     nowMs: () => 10_000,
     detector: {
@@ -77,6 +79,7 @@ function leading(wanted: readonly MemberId[] = ALL) {
       isAnyFull: false,
       isDown: () => false,
       isResigned: () => false,
+      isSlow: () => false,
       wasDownSince: () => false,
     },
   };

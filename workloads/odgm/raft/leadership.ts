@@ -43,6 +43,8 @@ export interface LeadershipReplica {
   /** True while this replica recovers what it has lost. */
   readonly isSuspect: boolean;
   readonly standing: GroupStanding;
+  /** True if the replica has failed because a newer release has written its data. */
+  readonly hasNewerData: boolean;
   view(): GroupView;
   read(mode: "quorum", done: (outcome: ReadReady) => void): void;
   step(input: Parameters<RaftNode["step"]>[1]): void;
@@ -55,10 +57,11 @@ export interface LeadershipReplica {
 export interface LeadershipHost {
   readonly self: MemberId;
   readonly isResigned: boolean;
+  readonly isStalled: boolean;
   readonly disk: DiskRoom;
   readonly detector: Pick<
     FailureDetector,
-    "diskOf" | "isAnyFull" | "isDown" | "isResigned" | "wasDownSince"
+    "diskOf" | "isAnyFull" | "isDown" | "isResigned" | "isSlow" | "wasDownSince"
   >;
   nowMs(): number;
 }
@@ -80,8 +83,6 @@ export class Leadership {
   isConfigKnown = false;
   /** Set by `markRemoved` when a leader confirms that it needs no data of this replica. */
   private isRemoved = false;
-  /** Set by `setWanted` when a failed replica is wanted after it was not; never reset. */
-  private isRecalled = false;
   private transferredAtMs = 0;
   /** The commit index at the last two samples, which are a second apart; the older one first. */
   private commitSamples: readonly [LogIndex, LogIndex] = [0, 0];
@@ -93,9 +94,7 @@ export class Leadership {
   }
 
   setWanted(wanted: WantedGroup): void {
-    const wasWanted = this.isWanted;
     this.wanted = wanted;
-    this.isRecalled ||= !wasWanted && this.isWanted && this.hasFailed;
     this.updateElectionDelay();
   }
 
@@ -122,11 +121,12 @@ export class Leadership {
   }
 
   /**
-   * True if this replica has failed and its member is wanted again. Its removal may then never be
-   * confirmed, so it makes way for a new replica as soon as the group has a leader without it.
+   * True if this replica has failed and its member is wanted. It makes way for a new replica as
+   * soon as the group has a leader and a majority without it. Data of a newer release stays, since
+   * a new replica could not read the group's data either.
    */
   get awaitsReplacement(): boolean {
-    return this.isRecalled && this.isWanted;
+    return this.hasFailed && this.isWanted && !this.replica.hasNewerData;
   }
 
   private get hasFailed(): boolean {
@@ -247,8 +247,7 @@ export class Leadership {
     // A new leader waits until an entry of its term is committed, and is polled again until then.
     if (!replica.isLeading) return replica.leader === host.self;
     const next = nextStep(replica.view(), this.wanted.members, {
-      isResigned: (member) =>
-        member === host.self ? host.isResigned : host.detector.isResigned(member),
+      isResigned: (member) => this.refusesLead(member),
       isLastChoice: (member) => this.isFull(member) || this.isLastResort(member),
       isOnProbation: (member) => this.isOnProbation(member),
     });
@@ -273,6 +272,13 @@ export class Leadership {
       default:
         return assertNever(next);
     }
+  }
+
+  /** A stalled leader gains nothing from a successor whose disk is slow too. */
+  private refusesLead(member: MemberId): boolean {
+    const { self, isResigned, isStalled, detector } = this.host;
+    if (member === self) return isResigned;
+    return detector.isResigned(member) || (isStalled && detector.isSlow(member));
   }
 
   private isLastResort(member: MemberId): boolean {

@@ -53,8 +53,11 @@ export interface GroupCommitter {
   ): void;
   /** Calls `flush` soon, and before the committer is drained. Repeated requests count once. */
   writeBehind(member: { flush(): void }): void;
-  /** Calls back once all writes added so far are durable, or at once if they already are. */
-  whenDurable(callback: () => void): void;
+  /**
+   * Calls back once all writes added so far are durable, or at once if they already are. A patient
+   * waiter does not hasten them.
+   */
+  whenDurable(callback: () => void, isPatient?: boolean): void;
 }
 
 /** Receives the events of the groups for the metrics. */
@@ -98,6 +101,8 @@ export interface GroupWorld {
   readonly hasher: Hasher;
   readonly log: Logger;
   readonly observer: GroupObserver;
+  /** Called when {@link GroupHost.isStalled} has changed. */
+  readonly onStall?: () => void;
   /** Defaults to the portions that the program uses. */
   readonly portions?: SnapshotPortions;
 }

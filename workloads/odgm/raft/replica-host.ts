@@ -19,6 +19,7 @@ export interface ReplicaHost<R> {
   readonly detector: FailureDetector;
   readonly removedLogs: RemovedLogs;
   readonly isResigned: boolean;
+  readonly isStalled: boolean;
   readonly disk: DiskRoom;
   nowMs(): number;
   nextRequest(): RequestId;

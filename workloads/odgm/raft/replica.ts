@@ -92,6 +92,8 @@ export class Replica implements Group {
    * `onPersisted` and `stopCore`.
    */
   isRestoring = false;
+  /** Set when the replica fails because a newer release has written its data; never reset. */
+  hasNewerData = false;
   /** Set by `keepLeases`, so that `startCore` can tell a new core; never reset. */
   private keepsLeases = false;
   /** Set by `proposeQueued` when commands wait for a batch, and reset by its timer. */
@@ -243,7 +245,7 @@ export class Replica implements Group {
 
   private startCore(): void {
     if (this.storage.log.base().level > this.raftSettings.supports) {
-      this.fail(NEWER_DATA);
+      this.failAtNewerData();
       return;
     }
     this.coreEpoch += 1;
@@ -440,7 +442,7 @@ export class Replica implements Group {
     } else if (effects.halted === "damaged") {
       this.rebuild("an entry of the log cannot be read");
     } else if (effects.halted === "level") {
-      this.fail(NEWER_DATA);
+      this.failAtNewerData();
     }
     this.updateStanding();
   }
@@ -521,6 +523,11 @@ export class Replica implements Group {
     storage.discard(false);
     this.startCore();
     this.options.onChange?.();
+  }
+
+  private failAtNewerData(): void {
+    this.hasNewerData = true;
+    this.fail(NEWER_DATA);
   }
 
   private fail(why: string): void {

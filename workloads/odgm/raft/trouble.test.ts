@@ -132,7 +132,7 @@ describe("a failed replica that is no longer wanted", () => {
   });
 });
 
-describe("a failed replica that is wanted again before its removal is confirmed", () => {
+describe("a failed replica that is wanted", () => {
   it("keeps the only copy until a group has a leader without it", async () => {
     const grid = new TestGrid(seededRng(26));
     const found = (id: MemberId, members: readonly MemberId[]): Group => {
@@ -158,16 +158,31 @@ describe("a failed replica that is wanted again before its removal is confirmed"
     await grid.time.until(() => leader.view().config.voters.length === 2, "its successor votes");
   });
 
-  it("is not confused with one that was always wanted, which keeps its data", async () => {
+  it("is replaced while the others have a majority, and less often each time", async () => {
     const grid = new TestGrid(seededRng(27));
-    const [failed] = [A, B].map((id) => {
-      const wanted = { generation: 1n, members: id === A ? [A] : [B, A] };
-      const { host } = grid.start(id);
-      return host.open({ group: GROUP, name: id, machine: new Words(), wanted, founders: [id] });
-    });
-    failed?.stateDamaged("a value cannot be read");
-    failed?.setWanted({ generation: 2n, members: [B, A] });
-    await grid.time.pass(10_000);
-    expect([failed?.standing, failed?.takesPart]).toEqual(["failed", true]);
+    const [leader] = [A, B].map((id) => open(grid, id));
+    const { host } = grid.start(C);
+    const machine = new Words();
+    machine.apply = () => {
+      throw new Error("a fault of this member");
+    };
+    const options = { group: GROUP, name: C, machine, wanted: FIRST, founders: ABC };
+    await grid.time.until(() => leader?.isLeading === true, "it leads");
+    const replacedAtMs: number[] = [];
+    while (replacedAtMs.length < 3) {
+      const replica = host.open(options);
+      await grid.time.pass(1_000);
+      leader?.propose(utf8Encode("x=1"), () => undefined);
+      await grid.time.until(() => replica.standing === "failed", "it has failed");
+      await grid.time.until(() => !replica.takesPart, "the leader does without it", 60_000);
+      replacedAtMs.push(grid.time.nowMs);
+      replica.remove();
+    }
+    const [first = 0, second = 0, third = 0] = replacedAtMs;
+    expect(second - first).toBeGreaterThanOrEqual(10_000);
+    expect(third - second).toBeGreaterThanOrEqual(20_000);
+    const mended = open(grid, C);
+    await grid.time.until(() => mended.standing === "ready", "its successor has caught up");
+    expect(wordOf(mended.state, "x")).toBe("1");
   });
 });

@@ -139,6 +139,7 @@ export function statusOf(member: Member, program: Program): MemberStatus {
     programVersion: version,
     contentDigest: collection?.digest ?? "",
     resigned: member.isResigned,
+    diskStalled: member.groups?.isStalled === true,
     clockSkewMs: BigInt(memberClock.skewMs),
     objectIds: collection?.objectIds ?? "Folded",
     wantedObjectIds: collection?.wantedObjectIds ?? "",
@@ -277,7 +278,7 @@ function fingerprint(status: MemberStatus): string {
     [status.storeState, status.storeMessage, `${generation}/${metaGeneration}`, resigned],
     [status, ...status.classes].map(({ wantedObjectIds }) => wantedObjectIds),
     groupFingerprint(meta),
-    Math.sign(Number(status.clockSkewMs)),
+    [Math.sign(Number(status.clockSkewMs)), status.diskStalled],
     status.sites.map(({ site, reachable, generation: theirs }) => `${site}:${reachable}:${theirs}`),
     [status.trustedClusters, status.revokedClusters, status.failingConnections],
     shards.map(({ partition, state, leader, unheard, retired, inherited, raft, moves }) => [

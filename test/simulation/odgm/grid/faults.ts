@@ -252,6 +252,14 @@ const KINDS: Readonly<Record<string, Fault>> = {
     faults.undo([500, 4_000], () => Object.assign(backend.speed, { fromMs: 0.3, toMs: 2 }));
     return true;
   },
+  // Long enough for a leader to give up its groups.
+  "hung-disk": (faults) => {
+    const { backend } = faults.running() ?? {};
+    if (backend === undefined) return false;
+    Object.assign(backend.speed, { fromMs: 2_000, toMs: 6_000 });
+    faults.undo([500, 4_000], () => Object.assign(backend.speed, { fromMs: 0.3, toMs: 2 }));
+    return true;
+  },
   "full-disk": (faults) => {
     const { backend } = faults.running() ?? {};
     if (backend === undefined) return false;

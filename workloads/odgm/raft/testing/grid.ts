@@ -107,9 +107,9 @@ class TestCommitter implements GroupCommitter {
   private waiters: (() => void)[] = [];
   private inflight: (() => void)[] | undefined;
   private isScheduled = false;
-  private readonly diskMs: number;
+  private readonly diskMs: () => number;
 
-  constructor(time: VirtualTime, disk: TestDisk, diskMs: number) {
+  constructor(time: VirtualTime, disk: TestDisk, diskMs: () => number) {
     this.time = time;
     this.disk = disk;
     this.diskMs = diskMs;
@@ -122,7 +122,7 @@ class TestCommitter implements GroupCommitter {
   }
 
   writeBehind(member: { flush(): void }): void {
-    this.time.at(this.diskMs, () => member.flush());
+    this.time.at(this.diskMs(), () => member.flush());
   }
 
   whenDurable(callback: () => void): void {
@@ -151,7 +151,7 @@ class TestCommitter implements GroupCommitter {
     for (const member of members) {
       for (const write of member.sealBatch(number)) writes.set(keyText(write.key), write);
     }
-    this.time.at(this.diskMs, () => {
+    this.time.at(this.diskMs(), () => {
       if (this.isDead) return;
       this.disk.apply([...writes.values()]);
       this.inflight = undefined;
@@ -213,6 +213,9 @@ export class TestGrid {
   /** How far the system clocks are ahead. A member that starts with an entry guards its clock. */
   readonly clockErrorsMs = new Map<MemberId, number>();
 
+  /** The duration of the commits that a member begins from now on, if it is not the usual one. */
+  readonly disksMs = new Map<MemberId, number>();
+
   constructor(rng: Rng, log: Logger = quiet, delays: GridDelays = FAST) {
     this.rng = rng;
     this.log = log;
@@ -223,7 +226,11 @@ export class TestGrid {
   start(id: MemberId): TestMember {
     const known = this.members.get(id);
     const disk = known?.disk ?? new TestDisk();
-    const committer = new TestCommitter(this.time, disk, this.delays.diskMs);
+    const committer = new TestCommitter(
+      this.time,
+      disk,
+      () => this.disksMs.get(id) ?? this.delays.diskMs,
+    );
     const process = { isAlive: true };
     const world = this.world(id, disk, committer, process);
     const host = new GroupHost(id, world);
