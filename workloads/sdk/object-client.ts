@@ -144,6 +144,8 @@ export interface ObjectClientOptions {
   readonly timeoutMs?: number;
   /** How long after its creation the client waits for a first connection. @internal */
   readonly firstConnectionMs?: number;
+  /** Leaves a pod that is silent for this long, if another answers. Only for our own servers. */
+  readonly silentMs?: number;
   /** Headers of every request, with names in lower case. */
   readonly headers?: Readonly<Record<string, string>>;
 }
@@ -236,8 +238,8 @@ export class ObjectClient {
 
   /** Creates a client. Handlers usually take the shared one from `ProgramContext` instead. */
   constructor(options: ObjectClientOptions) {
-    const { address, firstConnectionMs } = options;
-    this.#client = createGrpcClient(DataService, { address }, firstConnectionMs);
+    const { address, firstConnectionMs, silentMs } = options;
+    this.#client = createGrpcClient(DataService, { address, silentMs }, firstConnectionMs);
     this.#timeoutMs = options.timeoutMs ?? TIMEOUT_MS;
     this.#headers = options.headers ?? {};
   }

@@ -28,7 +28,7 @@ export interface CallHost {
   /** Why there is no answer, if the connection is gone. */
   readonly problem: string;
   /** Called with the headers of each response. */
-  noteHead?(fields: FieldList): void;
+  noteHead?(fields: FieldList, streamId: number): void;
   /** Called when one of the connection's calls ends, before the call's listener is. */
   ended?(): void;
   /** Calls `run` once the server has shown that it still reads. */
@@ -101,7 +101,7 @@ export class ClientCall extends Timed implements StreamListener {
     if (this.#httpStatus === undefined) {
       this.#httpStatus = Number(fieldOf(fields, ":status"));
       this.#encoding = fieldOf(fields, "grpc-encoding");
-      this.#host.noteHead?.(fields);
+      this.#host.noteHead?.(fields, this.stream?.id ?? 0);
     }
     if (fieldOf(fields, "grpc-status") !== undefined) this.#trailers = fields;
   }

@@ -5,6 +5,7 @@ import { backoffMs } from "#api/base/index.ts";
 import type { DialTarget } from "../http2/index.ts";
 import { ClientCall, type AnswerListener } from "./client-call.ts";
 import { ClientConnection, type ClientRequest } from "./client-connection.ts";
+import { SilenceWatch } from "./silence-watch.ts";
 
 /** The delay between connection attempts. It doubles after each failure. */
 const RETRY = { baseMs: 100, maxMs: 1_000 };
@@ -13,12 +14,22 @@ const CHECK_MS = 5;
 
 const CLOSED = { isConnected: false, problem: "the client is closed" };
 
+/** The server of a channel. */
+export interface ChannelTarget extends DialTarget {
+  /**
+   * How long a pod behind the address may be silent while it has calls; see {@link SilenceWatch}.
+   * Set it only for our own servers, because others close a connection that pings this often.
+   */
+  readonly silentMs?: number | undefined;
+}
+
 /**
  * Calls one server over one connection. The first call opens it, and after a loss it is reopened
  * with a fresh lookup of the name. While the server cannot be reached, calls fail at once.
  */
 export class ClientChannel {
-  readonly #target: DialTarget;
+  readonly #target: ChannelTarget;
+  #watch: SilenceWatch | undefined;
   #connection: ClientConnection | undefined;
   #triedAtMs = Number.NEGATIVE_INFINITY;
   /** Connection attempts in a row that failed before the latest one. */
@@ -28,7 +39,7 @@ export class ClientChannel {
   #waitEndsAtMs: number | undefined;
 
   /** For `firstConnectionMs` from now, callers can wait with {@link untilConnected}. */
-  constructor(target: DialTarget, firstConnectionMs?: number) {
+  constructor(target: ChannelTarget, firstConnectionMs?: number) {
     this.#target = target;
     if (firstConnectionMs !== undefined) this.#waitEndsAtMs = performance.now() + firstConnectionMs;
   }
@@ -55,7 +66,7 @@ export class ClientChannel {
 
   /** Starts a call. The listener may be told of its end before this returns. */
   call(request: ClientRequest, listener: AnswerListener): ClientCall {
-    if (!this.#isClosed) return this.#usable().call(request, listener);
+    if (!this.#isClosed) return this.#watched(this.#usable()).call(request, listener);
     const call = new ClientCall(CLOSED, listener);
     call.gone(undefined);
     return call;
@@ -64,7 +75,20 @@ export class ClientChannel {
   /** Ends the connection; calls in flight and later ones fail with UNAVAILABLE. */
   close(): void {
     this.#isClosed = true;
+    this.#watch?.stop();
     this.#connection?.destroy();
+  }
+
+  #watched(connection: ClientConnection): ClientConnection {
+    const { silentMs } = this.#target;
+    const isWatched = this.#watch?.connection === connection && !this.#watch.isOver;
+    if (silentMs === undefined || isWatched) return connection;
+    this.#watch?.stop();
+    this.#watch = new SilenceWatch(connection, silentMs, {
+      dial: () => new ClientConnection(this.#target),
+      replace: (next) => (this.#connection = next),
+    });
+    return connection;
   }
 
   /** The connection to use. During the backoff it is the failed one, so calls get its error. */

@@ -74,6 +74,10 @@ export class ClientConnection implements CallHost {
   #askedAtMs: number | undefined = performance.now();
   #heardAtMs = Number.NEGATIVE_INFINITY;
   #lastHead: FieldList = [];
+  /** The id above the latest stream that was opened, answered, and followed by a PING. */
+  #openedBelow = 0;
+  #answeredBelow = 0;
+  #pingedBelow = 0;
 
   /** Connects to the target, giving up after `connectMs`, or uses `socket` if that is given. */
   constructor(target: DialTarget, socket?: Duplex, connectMs = CONNECT_MS) {
@@ -117,8 +121,28 @@ export class ClientConnection implements CallHost {
   }
 
   /** Called by a call with the headers of its response. */
-  noteHead(fields: FieldList): void {
+  noteHead(fields: FieldList, streamId: number): void {
     this.#lastHead = fields;
+    this.#answeredBelow = Math.max(this.#answeredBelow, streamId + 1);
+  }
+
+  /** The calls that the server may not have read. It reads in order, and streams have odd ids. */
+  get unread(): number {
+    const readBelow = Math.max(this.#answeredBelow, this.#transport.connection.pongMark);
+    return (this.#openedBelow - readBelow) / 2 + this.#waiting.length;
+  }
+
+  /** Asks the server to confirm what it has read, and calls `run` after its next input. */
+  confirmReads(run: () => void): void {
+    if (!this.#whenHeard.includes(run)) this.#whenHeard.push(run);
+    if (this.#pingedBelow === this.#openedBelow) return;
+    this.#pingedBelow = this.#openedBelow;
+    this.#transport.connection.ping(this.#openedBelow);
+  }
+
+  /** When the server's latest input arrived, on the clock of `performance.now()`. */
+  get heardAtMs(): number {
+    return this.#heardAtMs;
   }
 
   /** Why there is no answer, if the connection is gone. */
@@ -241,6 +265,7 @@ export class ClientConnection implements CallHost {
     if (lostMs > fullMs * HELD_UP_SHARE) fields.push(HELD_UP_HEADER, String(lostMs));
     const stream = connection.open(this.#encoder.encode(fields), call);
     call.stream = stream;
+    this.#openedBelow = stream.id + 1;
     stream.send(frameMessage(message), true);
   }
 }

@@ -5,9 +5,8 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
 
-import type { DialTarget } from "../http2/index.ts";
 import { StreamAnswer, UnaryAnswer } from "./client-answers.ts";
-import { ClientChannel } from "./client-channel.ts";
+import { ClientChannel, type ChannelTarget } from "./client-channel.ts";
 import type { ClientRequest } from "./client-connection.ts";
 import { methodPath } from "./definition.ts";
 import { failureOf, GrpcFailure } from "./failure.ts";
@@ -54,7 +53,7 @@ export type GrpcClient<S extends DescService> = {
  */
 export function createGrpcClient<S extends DescService>(
   service: S,
-  target: DialTarget,
+  target: ChannelTarget,
   firstConnectionMs?: number,
 ): GrpcClient<S> {
   const channel = new ClientChannel(target, firstConnectionMs);

@@ -31,3 +31,4 @@ export { unaryMethod } from "./unary.ts";
 export { addService, bytesMethod, shuttingDown } from "./typed.ts";
 export type { ServerContext, ServiceHandlers } from "./typed.ts";
 export { lockConflict } from "./lock-conflict.ts";
+export type { ChannelTarget } from "./client-channel.ts";

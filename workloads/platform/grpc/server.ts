@@ -47,6 +47,8 @@ export interface GrpcServer {
   readonly port: number;
   /** Closes each connection that has made a call which `admit` would refuse now. */
   readmit(): void;
+  /** Replaces {@link GrpcServerOptions.headers} for the calls that arrive from now on. */
+  setHeaders(headers: FieldList): void;
   /**
    * For a process that is about to end: fails all open calls, and tells the clients that no later
    * call was read. It writes at once, without the event loop.
@@ -73,7 +75,7 @@ export async function startGrpcServer(
   const services = new GrpcServices();
   register(services);
   const connections = new Http2Connections(CALLS_PER_CONNECTION_MAX);
-  const calls: CallOptions = {
+  const calls = {
     services,
     maxMessageBytes: options.maxMessageBytes ?? GRPC_MESSAGE_BYTES_MAX,
     head: options.headers && responseHeadOf(options.headers),
@@ -102,6 +104,7 @@ export async function startGrpcServer(
   return {
     port,
     readmit: () => admissions.review(),
+    setHeaders: (headers) => void (calls.head = responseHeadOf(headers)),
     abandon: (failure) =>
       connections.abandon((call) => {
         if (call instanceof ServerCall) call.fail(failure);

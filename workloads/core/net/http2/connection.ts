@@ -52,6 +52,7 @@ export class Connection {
   #prefaceLeft: number;
   #hasSettings = false;
   #framesOfStreams = 0;
+  #pongMark = 0;
   /** "leaving" still accepts streams that are in flight; "last" only finishes the open ones. */
   #state: "open" | "leaving" | "last" | "ended" = "open";
   #isCongested = false;
@@ -151,9 +152,14 @@ export class Connection {
     return this.#streams.open(block, listener);
   }
 
-  /** Sends a PING as a liveness check. Any input from the peer counts as a reply. */
-  ping(): void {
-    if (this.#state !== "ended") writePing(this.#writer, 0);
+  /** Sends a PING with an even `mark`. For a liveness check, any input counts as a reply. */
+  ping(mark = 0): void {
+    if (this.#state !== "ended") writePing(this.#writer, mark);
+  }
+
+  /** The highest mark that the peer has returned. It has read all that was sent before it. */
+  get pongMark(): number {
+    return this.#pongMark;
   }
 
   /**
@@ -282,6 +288,7 @@ export class Connection {
     else if (!isAck) {
       if (this.#mayAnswer()) writePong(this.#writer, payload);
     } else if (this.#state === "leaving" && uint32(payload, 4) === CLOSING_MARK) this.takeNoMore();
+    else this.#pongMark = Math.max(this.#pongMark, uint32(payload, 4));
   }
 
   #onSettings(isAck: boolean, payload: Uint8Array): void {

@@ -7,7 +7,11 @@ import {
   SignUploadRequestSchema,
 } from "#api/gen/oaas-files_pb.ts";
 import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
-import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
+import {
+  type ChannelTarget,
+  createGrpcClient,
+  GrpcFailure,
+} from "#workloads/platform/grpc/index.ts";
 
 import { throwAsObjectError } from "../../object-client.ts";
 import { OaaSError } from "../errors.ts";
@@ -18,8 +22,8 @@ import type { Upload, UploadWish } from "../api/upload.ts";
 export class GridFiles {
   readonly #client: GrpcClient<typeof Files>;
 
-  constructor(dataService: string) {
-    this.#client = createGrpcClient(Files, { address: dataService });
+  constructor(dataPods: ChannelTarget) {
+    this.#client = createGrpcClient(Files, dataPods);
   }
 
   async signUpload(

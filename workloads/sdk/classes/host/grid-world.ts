@@ -74,6 +74,9 @@ import { reportStored } from "./workflow/stored-calls.ts";
 import type { AnswerKind, NewsPoll, PolledNews, StoredRecord } from "../api/world.ts";
 import type { HostWorld, LogLevel, Queueing, ReadOptions, Sealed } from "../api/world.ts";
 
+/** A data pod answers a PING at once, so one that is silent for this long has stopped. */
+const DATA_POD_SILENT_MS = 1_000;
+
 const CALL_MS = 30_000;
 const EMIT_MS = 2_000;
 /** Each batch of chunks wakes a data pod and a gateway, which costs more than its chunks do. */
@@ -136,12 +139,13 @@ export class GridWorld implements HostWorld {
     const { dataService, gateway, headers = {} } = options;
     this.namespace = options.namespace ?? "default";
     this.#options = options;
-    this.#own = new ObjectClient({ address: dataService });
+    const dataPods = { address: dataService, silentMs: DATA_POD_SILENT_MS };
+    this.#own = new ObjectClient(dataPods);
     this.#others = new ObjectClient({ address: gateway, headers });
     this.#functions = createGrpcClient(OprcFunction, { address: gateway });
-    this.#steps = createGrpcClient(Steps, { address: dataService });
-    this.#erasure = createGrpcClient(Erasure, { address: dataService });
-    this.#files = new GridFiles(dataService);
+    this.#steps = createGrpcClient(Steps, dataPods);
+    this.#erasure = createGrpcClient(Erasure, dataPods);
+    this.#files = new GridFiles(dataPods);
     this.#probe = new TargetProbe(this.#functions, (ref, call) =>
       this.#of(ref).getValue(scope(ref), PROBED_ENTRY, call),
     );
