@@ -286,6 +286,16 @@ spec:
             summary: "{{ $labels.namespace }}/{{ $labels.pod }} takes no new data"
             description: "Its volume is full; reads and deletes go on."
             runbook_url: docs/runbooks/storage-full.md
+        - alert: OaasOverloaded
+          expr: |
+            sum by (namespace, collection, function) (rate(odgm_calls_shed_total[5m])) > 1
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.function }} of {{ $labels.namespace }}/{{ $labels.collection }} gets more calls than it can run"
+            description: "{{ $value | humanize }} calls a second are given up before they run."
+            runbook_url: docs/runbooks/overload.md
         - alert: OaasClockSkewed
           expr: |
             max by (namespace, pod) (abs(odgm_clock_skew_seconds)) > 0

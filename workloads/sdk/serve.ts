@@ -13,6 +13,7 @@ import {
   parseRevision,
   PROCESS_HEADER,
   REVISION_HEADER,
+  WINDOW_HEADER,
 } from "#api/workload/oaas/programs/function.ts";
 import {
   InvocationResponseSchema,
@@ -44,6 +45,7 @@ import { inSpan, isTracing, statusError } from "#workloads/platform/tracing/inde
 
 import { hiddenField } from "./hidden-field.ts";
 import { Admission, type Admit, type ClassTrust } from "./admission.ts";
+import { CallWindow, FIRST_WINDOW } from "./call-window.ts";
 import { checkHandlerOf } from "./check.ts";
 import { FunctionError, isUndecided, MethodFailure, needsRollout, StorageFull } from "./errors.ts";
 import type { Answer, FunctionHandler, FunctionHandlers, Invocation } from "./handlers.ts";
@@ -291,7 +293,11 @@ export async function serveFunctions(
   const revision = parseRevision(options.revision);
   const admission = options.trust && new Admission(options.trust, log);
   const trials = new Trials(revision);
+  const headers = headersOf(revision, runner);
+  const withWindow = (calls: number): string[] => [...(headers ?? []), WINDOW_HEADER, `${calls}`];
+  const window = runner && new CallWindow((calls) => started.setHeaders(withWindow(calls)));
   const serve: Serve = async (request, context, { carried, instead } = {}) => {
+    window?.noteCall();
     const admitted = admission ? { caller: admission.admit(context) } : options.admit?.(context);
     const object = request.$typeName === "oprc.InvocationRequest" ? undefined : request.objectId;
     const call = invocationOf(request, object, context, {
@@ -305,11 +311,11 @@ export async function serveFunctions(
     const run = (): Promise<FunctionResponse> => trials.run(context, watched);
     return await runFor(context, isTracing() ? () => traced(call, context, run) : run, admitted);
   };
-  const started = await startGrpcServer(
+  const started: GrpcServer = await startGrpcServer(
     {
       listen: socket === undefined ? listen : { handle: socket },
       incoming: functionLimits(),
-      headers: headersOf(revision, runner),
+      headers: runner ? withWindow(FIRST_WINDOW) : headers,
       ...(options.maxMessageBytes === undefined
         ? {}
         : { maxMessageBytes: options.maxMessageBytes }),

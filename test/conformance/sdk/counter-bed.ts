@@ -138,11 +138,21 @@ export class CounterBed {
   }
 
   /** The payload of the answer, after its status unless that is OKAY; or "failed". */
-  async call(objectId: string, fnId: string, argument = "", key?: string): Promise<string> {
+  async call(
+    objectId: string,
+    fnId: string,
+    argument = "",
+    key?: string,
+    signal?: AbortSignal,
+  ): Promise<string> {
     const request = { clsId: COLLECTION, fnId, objectId, payload: Buffer.from(argument) };
     const headers = key === undefined ? {} : { "idempotency-key": key };
     try {
-      const answer = await this.#client.invokeObj(request, { timeoutMs: 30_000, headers });
+      const answer = await this.#client.invokeObj(request, {
+        timeoutMs: 30_000,
+        headers,
+        ...(signal && { signal }),
+      });
       const text = Buffer.from(answer.payload ?? []).toString();
       return answer.status === ResponseStatus.OKAY ? text : `status ${answer.status}: ${text}`;
     } catch (cause: unknown) {

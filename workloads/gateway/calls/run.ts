@@ -1,3 +1,4 @@
+import { isNested } from "#workloads/core/grid/turns/index.ts";
 import { assert, joined, type Rope } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
@@ -231,8 +232,9 @@ export class CallRun {
     const subject = fn.external
       ? undefined
       : { request, revision: fn.revision, isMethod: false, principal: this.#call.pass?.header };
+    const lane = isNested(headers) ? undefined : `${fn.name} ${subject?.principal ?? ""}`;
     this.#cancelAttempt = this.#host.options.functions.call(
-      { url, protocol, confinement, route: fn, method, request, headers, subject, ...limits },
+      { url, protocol, confinement, route: fn, method, request, headers, subject, lane, ...limits },
       (result, maybeSent, revision) => {
         const milliseconds = performance.now() - sentAtMs;
         const run = runOf({ result, maybeSent, revision, milliseconds });

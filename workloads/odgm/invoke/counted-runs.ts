@@ -133,7 +133,7 @@ export class CountedRuns {
 }
 
 /** A nested call of a stored call has an owner, and is repeated with it. */
-function isBackground({ call: { headers }, stored }: CountedJob): boolean {
+export function isBackground({ call: { headers }, stored }: CountedJob): boolean {
   return stored?.work !== undefined || OWNER_HEADER in headers || ORIGIN_HEADER in headers;
 }
 

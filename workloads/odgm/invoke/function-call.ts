@@ -13,6 +13,7 @@ import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
 import { parseRevision } from "#api/workload/oaas/programs/function.ts";
 import { isNotDone, type Reason } from "#api/workload/reasons.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
+import { isNested } from "#workloads/core/grid/turns/index.ts";
 import {
   encodeDefaultArgs,
   refusedBy,
@@ -24,7 +25,9 @@ import type {
   FunctionDone,
   FunctionPool,
   FunctionPoolLimits,
+  Ticket,
 } from "#workloads/platform/functions/index.ts";
+import { STORED_LANE } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 import { callError, isTracing } from "#workloads/platform/tracing/index.ts";
 
@@ -32,7 +35,7 @@ import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import type { Events } from "../events/events.ts";
 import type { Member } from "../member/member.ts";
-import type { CountedJob, CountedRuns } from "./counted-runs.ts";
+import { isBackground, type CountedJob, type CountedRuns } from "./counted-runs.ts";
 import { functionHeaders, passedOn } from "./function-headers.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { RunnerCallAttempt, type RunnerHost } from "./runner-call.ts";
@@ -44,6 +47,8 @@ export interface CallingHost {
   readonly member: Member;
   readonly functions: FunctionPool;
   readonly runs: Pick<CountedRuns, "note" | "noteCheck">;
+  /** Counts a call that has left the queue of an object or a runner without having run. */
+  readonly onShed?: ((cls: string, fn: string) => void) | undefined;
   readonly data: RunnerHost["data"];
   /** Runs the functions that no workload serves, and stores the answers that become objects. */
   readonly inner: {
@@ -110,6 +115,8 @@ export interface Job {
   readonly sending?: Sending | undefined;
   /** Present if the call runs on the state that earlier calls have proposed. */
   readonly pipeline?: Pipeline | undefined;
+  /** Present if the call can be withdrawn while it waits for the runner's window. */
+  readonly ticket?: Ticket | undefined;
   /** Is told the revision of the pod that has run the call, before the call ends. */
   readonly onRevision?: (revision: string) => void;
 }
@@ -210,6 +217,9 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
       limits: limitsOf(spec.options),
       concurrencyMax: fn.maxConcurrency,
       route: fn,
+      lane: laneOf(job, principal),
+      ticket: job.ticket,
+      onShed: () => host.onShed?.(spec.collection, fn.name),
       subject: fn.external
         ? undefined
         : { request, revision: fn.codeRevision, isMethod: fn.method, principal },
@@ -241,6 +251,12 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
   };
   attempt(0);
   return () => cancel();
+}
+
+/** A nested call waits in no lane, because its caller has begun and holds an object. */
+function laneOf(job: Job, principal = ""): string | undefined {
+  if (job.terms?.isNested ?? isNested(job.call.headers)) return undefined;
+  return isBackground(job) ? STORED_LANE : `${job.fn.name} ${principal}`;
 }
 
 /** In `oaas dev`, each version of a class has its own URL, which can close while a call waits. */

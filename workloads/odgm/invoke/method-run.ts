@@ -4,6 +4,8 @@ import { eventDepth } from "#workloads/core/grid/events/index.ts";
 import type { InvocationHead, InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import { keyOfId } from "#workloads/core/grid/invocations/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import { isNested } from "#workloads/core/grid/turns/index.ts";
+import type { Ticket } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
 import { checkNotErased, erased } from "../shards/erasure.ts";
@@ -18,7 +20,7 @@ import type { Stage } from "./durable/stages.ts";
 import { callFunction, isMethod, type CallFate } from "./function-call.ts";
 import { termsOf } from "./function-headers.ts";
 import { Pipeline } from "./pipeline.ts";
-import { Run, type RunEnd } from "./run.ts";
+import { CALLER_LEFT, Run, type RunEnd } from "./run.ts";
 import { stateAway } from "./runner-call.ts";
 import { isLockConflict } from "./turns/chain.ts";
 import type { Turn } from "./turns/turn.ts";
@@ -71,6 +73,9 @@ export class MethodRun extends Run<LedCall> {
   readonly #notes: CallNotes;
   /** How often the call was queued, apart from giving way. */
   #runs = 0;
+  readonly #ticket: Ticket = { sinceMs: performance.now(), isQueued: false };
+  /** The latest call of the runner. Set by `#callMethod`. */
+  #sent: { readonly stage: Stage; readonly cancel: () => void } | undefined;
 
   /** `head` is undefined for a call without a key. */
   constructor(host: DurableHost, call: LedCall, head: Head | undefined, onEnd: RunEnd) {
@@ -83,6 +88,32 @@ export class MethodRun extends Run<LedCall> {
   override start(): void {
     this.#runs += 1;
     super.start();
+  }
+
+  /** A call that has its turn can still be withdrawn while it waits for the runner's window. */
+  override withdraw(failure: GrpcFailure): boolean {
+    if (!this.#ticket.isQueued) return super.withdraw(failure);
+    this.#sent?.cancel();
+    this.#sent?.stage.close();
+    this.finish(failure);
+    return true;
+  }
+
+  /**
+   * Called when the last caller of a key has left. A call that has not run has no record, so it is
+   * withdrawn and a retry starts it again. One that may have had effects goes on to its commit.
+   */
+  withdrawIfUnrun(): void {
+    if (!this.#mayHaveRun && !isNested(this.call.headers)) this.withdraw(CALLER_LEFT);
+  }
+
+  get #mayHaveRun(): boolean {
+    return this.#runs > 1 || this.timesGivenWay > 0;
+  }
+
+  /** An old call may wait long for the window, and must not keep other objects waiting too. */
+  protected override hurry(): void {
+    this.#ticket.hurry?.();
   }
 
   protected begin(turn: Turn): void {
@@ -147,13 +178,15 @@ export class MethodRun extends Run<LedCall> {
       pipeline,
       notes,
     });
-    const job = jobOf(call, turn.headers(call.headers, stage.tokenText), { pipeline, terms });
+    const headers = turn.headers(call.headers, stage.tokenText);
+    const job = jobOf(call, headers, { pipeline, terms, ticket: this.#ticket });
     const onEnd = (answer: Uint8Array | GrpcFailure, fate: CallFate): void => {
       stage.close();
       if (isLockConflict(answer)) this.giveWay(answer);
       else this.#commit(stage, pipeline, answer, fate);
     };
-    callFunction(host, job, this.guard(onEnd));
+    this.#sent = { stage, cancel: callFunction(host, job, this.guard(onEnd)) };
+    if (this.#mayHaveRun) this.hurry();
   }
 
   #commit(

@@ -26,7 +26,8 @@ import type { Holder, TurnPlace } from "./turns/request.ts";
 import type { Turn } from "./turns/turn.ts";
 import type { Turns } from "./turns/turns.ts";
 
-const CALLER_LEFT = new GrpcFailure(status.CANCELLED, "CANCELLED", "the caller has left");
+/** The failure of a call that was withdrawn because no caller waits for it. */
+export const CALLER_LEFT = new GrpcFailure(status.CANCELLED, "CANCELLED", "the caller has left");
 
 /** A call, as far as its turn depends on it. */
 export interface TurnCall extends TurnPlace {
@@ -87,6 +88,7 @@ export abstract class Run<Call extends TurnCall = TurnCall> {
       waitMs: this.leftMs,
       holder: () => holderAt(call),
       refuse: (failure) => this.refuse(failure),
+      hurry: () => this.hurry?.(),
       begin: this.step((turn: Turn) => {
         this.#isWaiting = false;
         this.turn = turn;
@@ -145,6 +147,9 @@ export abstract class Run<Call extends TurnCall = TurnCall> {
 
   /** Starts the work of one turn, which ends in `finish`, `giveWay` or `start`. */
   protected abstract begin(turn: Turn): void;
+
+  /** See `TurnRequest.hurry`. */
+  protected hurry?(): void;
 
   /** Ends the run with a failure of the platform, which is not a result of the function. */
   protected refuse(failure: GrpcFailure): void {

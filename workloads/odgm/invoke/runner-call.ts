@@ -191,6 +191,7 @@ export class RunnerCallAttempt {
       request,
       timeoutMs: REPORT_MS,
       subject: undefined,
+      lane: undefined,
     };
     this.#host.functions.call(report, () => undefined);
   }

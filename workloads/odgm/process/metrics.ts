@@ -13,6 +13,7 @@ import type { GroupObserver } from "../raft/ports.ts";
 import type { HostStats } from "../raft/stats.ts";
 import type { CommitObserver } from "../storage/committer.ts";
 import { CallMetrics } from "./call-metrics.ts";
+import { ShedCalls } from "./shed-calls.ts";
 
 /**
  * The replication lag of a partition. Both fields are absent if the partition has no other
@@ -50,6 +51,7 @@ const SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5
 export class OdgmMetrics implements CommitObserver, GroupObserver {
   readonly registry = new Registry();
   readonly storedCalls = new CallMetrics(this.registry);
+  readonly shed = new ShedCalls(this.registry, nodeTime.clock);
   readonly runs = new FunctionRuns(this.registry, nodeTime.clock);
   /** Counts of calls, by method and status code. */
   readonly #calls: LazyMap<Method, LazyMap<number, Count>>;
@@ -234,9 +236,11 @@ export class OdgmMetrics implements CommitObserver, GroupObserver {
   }
 
   #invocationTimings(): LazyMap<string, LazyMap<string, LazyMap<number, Timing>>> {
+    const ofClass = this.#isGrid ? ["collection"] : [];
     const timings = new Timings({
       name: "odgm_invocation_seconds",
       help: "Duration of function calls, by function and gRPC code",
+      labelNames: [...ofClass, "function", "code"],
       buckets: SECONDS,
       registers: [this.registry],
     });

@@ -119,7 +119,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   });
   const issuer = tls?.peers.identity ?? "";
   const host = { functions, inner, events, callers, log, cleanupTime, issuer, isHeld };
-  const counts = callCountsOf(metrics, callers?.namespace ?? "");
+  const counts = callCountsOf(metrics, callers?.namespace ?? "", log);
   const calls: Calls = new Calls(member, config, { ...host, ...counts, askGateway: leaders?.ask });
   metrics.storedCalls.observe(member, calls.census, counts.runs);
   const context = { calls, metrics, callers };
@@ -127,7 +127,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   const servers = await startServers(options, { member, context, tls, fixed, connections });
   fixed?.member.start();
   const zenoh = startZenoh({ routers: config.zenohRouters, member, services: context, log });
-  const health = await startHealth(options, metrics, functions.use, fixed?.member);
+  const health = await startHealth(options, metrics, functions.use, member, fixed?.member);
   const ports = portsOf(servers, health);
   log.info("serving", { role: config.role.kind, ...ports });
   return {
@@ -345,10 +345,11 @@ function observeMember(metrics: OdgmMetrics, member: Member): void {
   }));
 }
 
-function callCountsOf({ runs, storedCalls }: OdgmMetrics, namespace: string) {
+function callCountsOf({ runs, shed, storedCalls }: OdgmMetrics, namespace: string, log: Logger) {
   return {
     runs: new CountedRuns(runs, namespace, nodeTime.clock),
     failures: new FailedAttempts((cls) => storedCalls.attemptFailed(cls)),
     onDropped: () => storedCalls.dropped.inc(),
+    onShed: (cls: string, fn: string) => shed.count(cls, fn, log),
   };
 }

@@ -119,7 +119,7 @@ export class Calls {
     const data: CallingHost["data"] = (call, respond) => this.handle(call, respond);
     const leaders = new Leaders({ ...parts, member, data });
     this.leaders = leaders;
-    this.#turns = new Turns({ leaders, time: nodeTime, log });
+    this.#turns = new Turns({ leaders, time: nodeTime, log, onShed: parts.onShed });
     const host = { ...parts, member, data, leaders, turns: this.#turns };
     this.#invocations = new Invocations(host, settings, log);
     this.replacements = new Replacements({ ...host, time: nodeTime, log });

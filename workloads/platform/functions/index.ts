@@ -8,3 +8,5 @@ export type { FunctionCall, FunctionDone, FunctionPoolLimits } from "./pool.ts";
 export { lacksCapacity, refusedRunOf, runOf } from "./run-outcome.ts";
 export type { RunEnding } from "./run-outcome.ts";
 export { disablePretenuring } from "./young-heap.ts";
+export { STORED_LANE } from "./window-queue.ts";
+export type { Ticket } from "./window.ts";

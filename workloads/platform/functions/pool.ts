@@ -28,9 +28,10 @@ import { leastBusy, markSpares, type Place } from "./places.ts";
 import { Suspects, type WatchedCall } from "./suspects.ts";
 import { FunctionUse } from "./use.ts";
 import { WaitingRoom } from "./waiting-room.ts";
+import { Window, type WindowRequest } from "./window.ts";
 
 /** One call of a function. */
-export interface FunctionCall {
+export interface FunctionCall extends WindowRequest {
   /** The URL http://host:port. With the protocol Http it may have any path, and may use https. */
   readonly url: string;
   /** The function's protocol: "Http" for one POST per call, and gRPC otherwise. */
@@ -43,7 +44,6 @@ export interface FunctionCall {
   readonly method: "invokeFn" | "invokeObj" | "runner" | "describe" | "check";
   /** Encoded request of that method. */
   readonly request: Uint8Array;
-  readonly timeoutMs: number;
   /** The time that a method should get. One that times out with much less of it is retried. */
   readonly fullMs?: number | undefined;
   /** Headers that are passed on unchanged. */
@@ -106,6 +106,7 @@ interface Upstream {
   readonly liveness: Liveness;
   /** The queue of calls that have their own concurrency limit. */
   readonly line: Line;
+  readonly window: Window;
   limits: FunctionPoolLimits;
   places: Place[];
   inflight: number;
@@ -267,11 +268,20 @@ export class FunctionPool {
   }
 
   #start(upstream: Upstream, call: FunctionCall, done: FunctionDone): () => void {
-    if (upstream.inflight >= upstream.limits.callsMax) {
+    const { window, inflight, limits } = upstream;
+    if (inflight + window.waiting >= limits.callsMax) {
       const text = "too many calls of this function are in flight";
       done(new GrpcFailure(status.RESOURCE_EXHAUSTED, "OVERLOADED", text), false);
       return () => undefined;
     }
+    if (call.lane === undefined || window.isOpen(inflight))
+      return this.#begin(upstream, call, done);
+    const begin = (timeoutMs: number): (() => void) =>
+      this.#begin(upstream, { ...call, timeoutMs }, done);
+    return window.wait({ ...call, lane: call.lane }, begin, (failure) => done(failure, false));
+  }
+
+  #begin(upstream: Upstream, call: FunctionCall, done: FunctionDone): () => void {
     const { url, subject, route } = call;
     const watched = subject && this.#suspects.begin(url, subject, route?.timeoutMs ?? 0);
     if (watched?.refusal !== undefined) {
@@ -380,6 +390,7 @@ export class FunctionPool {
         if (isMethod && watched !== undefined) watched.end = end;
         upstream.callMs += (performance.now() - startedAtMs - upstream.callMs) * LATEST_WEIGHT;
         noteRunner(upstream, call.method, end);
+        if (end.trailers !== undefined) upstream.window.noteAnswer(connection);
         const isMissed = connection.isLate && !end.maybeSent && end.code === status.UNAVAILABLE;
         const revision = fieldOf(connection.lastHead, REVISION_HEADER);
         const refusal = this.#refused.get(connection);
@@ -420,6 +431,10 @@ export class FunctionPool {
       breaker: new Breaker(this.#breakers),
       liveness: new Liveness(),
       line: new Line(),
+      window: new Window(
+        () => made,
+        () => this.#countWait(call.url),
+      ),
       limits: { ...this.#limits, ...limits },
       places: [],
       inflight: 0,
@@ -432,6 +447,12 @@ export class FunctionPool {
     };
     this.#upstreams.set(name, made);
     return made;
+  }
+
+  /** A call that waits for a window is demand, for which an autoscaler may add pods. */
+  #countWait(url: string): () => void {
+    this.use.begin(url);
+    return () => this.use.end(url);
   }
 
   /**
@@ -494,6 +515,7 @@ export class FunctionPool {
   #remove(name: string): void {
     const upstream = this.#upstreams.get(name);
     this.#upstreams.delete(name);
+    upstream?.window.close();
     for (const { connection } of upstream?.places ?? []) connection.destroy();
   }
 }

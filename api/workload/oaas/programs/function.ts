@@ -33,6 +33,12 @@ export const REVISION_HEADER = "oaas-revision";
  */
 export const PROCESS_HEADER = "oaas-process";
 
+/**
+ * The response header in which a runner says how many calls a caller may send beyond those that it
+ * has read. Further calls should wait at the caller, where they can be ordered and withdrawn.
+ */
+export const WINDOW_HEADER = "oaas-window";
+
 /** Reads a revision. Returns the empty text, which means unknown, if it is absent or malformed. */
 export function parseRevision(text = ""): string {
   return /^[\w.-]{1,63}$/.test(text) ? text : "";

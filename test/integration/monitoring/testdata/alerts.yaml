@@ -172,6 +172,20 @@ tests:
           - labels: '{alertname="RawstorMountFailed",name="v"}'
             value: 1
 
+  - name: a lasting overload, and one that lasts two minutes
+    interval: 1m
+    input_series:
+      - series: odgm_calls_shed_total{namespace="shop",collection="shop.Cart",function="add"}
+        values: 0+600x20
+      - series: odgm_calls_shed_total{namespace="shop",collection="shop.Cart",function="pay"}
+        values: 0+600x2 1200x18
+    promql_expr_test:
+      - expr: count by (alertname, function) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples:
+          - labels: '{alertname="OaasOverloaded",function="add"}'
+            value: 1
+
   - name: a clock that is behind, and a correct one
     interval: 1m
     input_series:

@@ -6,3 +6,4 @@ export type { Victim, Waiter } from "./cycles.ts";
 export { Line } from "./line.ts";
 export { isFromTrustedTurn, isNested, parentOf, withoutParent, withParent } from "./parent.ts";
 export type { Parent } from "./parent.ts";
+export { LostCallers } from "./lost-callers.ts";

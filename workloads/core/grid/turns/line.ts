@@ -18,7 +18,8 @@ export interface GivingWay<Call> {
  *
  * 1. After a call has given way: the calls of its cycle, and then that call again.
  * 2. While a durable call holds the object: only that call.
- * 3. Nested calls, because other objects wait for them; then all others. Both in order of arrival.
+ * 3. Nested calls, because other objects wait for them; then all others. Both in order of arrival,
+ *    except that the newest of the others goes first while callers give up (lost-callers.ts).
  */
 export class Line<Call extends { readonly id?: string | undefined }> {
   readonly #nested = new Set<Call>();
@@ -59,13 +60,20 @@ export class Line<Call extends { readonly id?: string | undefined }> {
    * Returns the next call that may begin while `holder` holds the object. The call stays queued
    * until it is removed.
    */
-  next(holder: string | undefined): Call | undefined {
+  next(holder: string | undefined, mayOvertake?: (call: Call) => boolean): Call | undefined {
     const front = this.#givingWay.at(-1);
     if (holder !== undefined && holder !== front?.holder) return this.#byId.get(holder);
     if (front === undefined) {
-      return this.#nested.values().next().value ?? this.#plain.values().next().value;
+      return this.#nested.values().next().value ?? this.#nextPlain(mayOvertake);
     }
     for (const call of this.#nested) if (call !== front.call && front.admits(call)) return call;
     return front.isReady() ? front.call : undefined;
+  }
+
+  /** With `mayOvertake`, the newest such call goes first, unless another kind is the oldest. */
+  #nextPlain(mayOvertake: ((call: Call) => boolean) | undefined): Call | undefined {
+    const oldest = this.#plain.values().next().value;
+    if (oldest === undefined || mayOvertake?.(oldest) !== true) return oldest;
+    return [...this.#plain].findLast(mayOvertake);
   }
 }

@@ -128,7 +128,8 @@ export function jobOf(
     terms,
     stored,
     isWanted,
-  }: Pick<Job, "pipeline" | "durable" | "terms" | "stored"> & Pick<DataCall, "isWanted">,
+    ticket,
+  }: Pick<Job, "pipeline" | "durable" | "terms" | "stored" | "ticket"> & Pick<DataCall, "isWanted">,
 ): Job {
   const method = object === undefined ? Method.INVOKE_FN : Method.INVOKE_OBJ;
   const own = withKeyNamespace(given, shard);
@@ -144,6 +145,7 @@ export function jobOf(
     terms,
     sending,
     stored,
+    ticket,
     isVoid: restoreFence(shard),
   };
 }

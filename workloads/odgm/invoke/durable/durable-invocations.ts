@@ -42,7 +42,7 @@ interface ActiveRun {
   readonly fn: string;
   /** When the run was started. Epoch milliseconds. */
   readonly atMs: number;
-  readonly run: Pick<Run, "start" | "withdraw">;
+  readonly run: Pick<Run, "start" | "withdraw"> & Partial<Pick<MethodRun, "withdrawIfUnrun">>;
   readonly waiters: Set<RunEnd>;
 }
 
@@ -80,7 +80,6 @@ export class DurableInvocations {
       answering(respond)(replayResult(stored.result), true);
       return undefined;
     }
-    // Leaving only removes the waiter. The function keeps running, so a retry finds its result.
     const leave = (): void => {
       clearInterval(notice);
       detach?.();
@@ -100,7 +99,12 @@ export class DurableInvocations {
         : new DurableRun(host, call, { ...head, kind: "open", work: undefined }, onEnd);
     if (running === undefined) this.#run(name, head, runOf, waiter);
     else running.waiters.add(waiter);
-    return leave;
+    // A function that has begun keeps running, so a retry finds its result.
+    return () => {
+      leave();
+      const left = this.#running.get(name);
+      if (left?.waiters.size === 0) left.run.withdrawIfUnrun?.();
+    };
   }
 
   /**

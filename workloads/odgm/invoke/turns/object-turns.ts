@@ -2,7 +2,13 @@ import { type InFlight, backoffMs, type CancelTimer, type Logger } from "#api/ba
 import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";
 import { chainOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { Conflict } from "#workloads/core/grid/turns/index.ts";
-import { isNested, Line, parentOf, conflictOf } from "#workloads/core/grid/turns/index.ts";
+import {
+  isNested,
+  Line,
+  LostCallers,
+  parentOf,
+  conflictOf,
+} from "#workloads/core/grid/turns/index.ts";
 import { type GrpcFailure, lockConflict } from "#workloads/platform/index.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
 
@@ -32,6 +38,8 @@ export interface TurnsHost {
   readonly leaders: Pick<Leaders, "ask" | "serve" | "namespace">;
   readonly time: Time;
   readonly log: Logger;
+  /** See `CallingHost.onShed`. */
+  readonly onShed?: ((cls: string, fn: string) => void) | undefined;
 }
 
 /** A call from `take` until its last run has ended. */
@@ -42,6 +50,8 @@ interface Claim {
   readonly request: TurnRequest;
   /** The limit that the call counts against while it waits; undefined for a stored call. */
   readonly room: keyof typeof WAITING_MAX | undefined;
+  /** When the call was queued, on the monotonic clock. */
+  readonly sinceMs: number;
   /** The claim's deadline on the monotonic clock; infinite if it has none. */
   readonly leavesAtMs: number;
   /** How often the call has given way and was queued again. */
@@ -73,6 +83,8 @@ export class ObjectTurns {
   readonly #line = new Line<Claim>();
   /** The calls in the line, and those that pause outside it under wait-die. */
   readonly #waiting = new Set<Claim>();
+  /** Made by `#leave` when a caller first gives up. */
+  #lost: LostCallers | undefined;
   readonly #used = { plain: 0, nested: 0 };
   /** Set by `#begin`, and reset when the turn is over. */
   #running: { readonly claim: Claim; readonly turn: Turn } | undefined;
@@ -106,11 +118,13 @@ export class ObjectTurns {
     const kind = isNested(headers) ? "nested" : "plain";
     const room = request.isStored === true ? undefined : kind;
     if (room !== undefined && this.#used[room] >= WAITING_MAX[room]) {
+      this.#host.onShed?.(at.collection.name, request.fn.name);
       request.refuse(refuse("OVERLOADED", `too many calls wait for "${this.#object}"`));
       return () => undefined;
     }
     const marginMs = Math.min(waitMs * MARGIN.share, MARGIN.maxMs);
-    const leavesAtMs = this.#host.time.clock.monotonicMs() + waitMs - marginMs;
+    const sinceMs = this.#host.time.clock.monotonicMs();
+    const leavesAtMs = sinceMs + waitMs - marginMs;
     const name = id ?? Symbol();
     const claim: Claim = {
       id,
@@ -118,6 +132,7 @@ export class ObjectTurns {
       at,
       request,
       room,
+      sinceMs,
       leavesAtMs,
       restarts: 0,
       hasEffects: false,
@@ -129,6 +144,7 @@ export class ObjectTurns {
     }
     this.#startWaiting(claim);
     this.#line.add(claim, this.#hasNestedCaller(claim));
+    if (kind === "nested") this.#running?.claim.request.hurry?.();
     this.advance();
     this.#setDeadline(claim);
     return () => this.#leave(claim);
@@ -185,7 +201,8 @@ export class ObjectTurns {
     for (const first of this.#waiting) {
       const holder = this.#holder(first)?.id;
       if (!this.#waiting.has(first)) continue;
-      const claim = this.#line.next(holder);
+      const isOverloaded = this.#lost?.isRecent(this.#host.time.clock.monotonicMs()) === true;
+      const claim = this.#line.next(holder, isOverloaded ? hasCaller : undefined);
       return claim && { claim, holder };
     }
     return undefined;
@@ -341,6 +358,10 @@ export class ObjectTurns {
 
   #leave(claim: Claim): void {
     if (!this.#stopWaiting(claim)) return;
+    const nowMs = this.#host.time.clock.monotonicMs();
+    if (claim.room === "plain" && (this.#lost ??= new LostCallers()).note(claim.sinceMs, nowMs)) {
+      this.#host.onShed?.(claim.at.collection.name, claim.request.fn.name);
+    }
     claim.detach?.();
     this.advance();
   }
@@ -368,4 +389,9 @@ export class ObjectTurns {
 /** A durable call is stored when its first run begins, at the latest. */
 function isStored({ request, restarts }: Claim): boolean {
   return request.isStored === true || (request.fn.durable && restarts > 0);
+}
+
+/** Stored calls keep their order, because no caller of theirs can give up. */
+function hasCaller(claim: Claim): boolean {
+  return !isStored(claim);
 }

@@ -43,6 +43,8 @@ export interface TurnRequest {
    * call's result.
    */
   readonly refuse: (failure: GrpcFailure) => void;
+  /** Called during the turn when a nested call begins to wait for it. */
+  readonly hurry?: () => void;
 }
 
 /** Returns a name that identifies an object among all objects of this member. */

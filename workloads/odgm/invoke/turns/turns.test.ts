@@ -357,3 +357,42 @@ it("500 nested waiters cost one question each, and one per second while a turn l
   }
   expect(bed.questions).toBeLessThan(520);
 });
+
+describe("an object whose callers give up", () => {
+  /** The order in which the calls after a.1 run, if a.2 leaves after this time. */
+  function orderAfter(leavesMs: number, more: Options = {}): string[] {
+    begin("a.1");
+    const leave = bed.take("a.2");
+    bed.take("a.3", more);
+    for (const call of ["a.4", "a.5"]) bed.take(call);
+    bed.after(leavesMs);
+    leave();
+    const order = ["a.1"];
+    while (order.length < 4) {
+      bed.end(order.at(-1) ?? "");
+      order.push(...bed.after());
+    }
+    return order.slice(1);
+  }
+
+  it("runs its newest call first", () => {
+    expect(orderAfter(1_500)).toEqual(["a.5", "a.4", "a.3"]);
+  });
+
+  it("keeps the order if the caller has not waited", () => {
+    expect(orderAfter(10)).toEqual(["a.3", "a.4", "a.5"]);
+  });
+
+  it("lets no call overtake a stored one that is next", () => {
+    expect(orderAfter(1_500, { isStored: true })).toEqual(["a.3", "a.5", "a.4"]);
+  });
+});
+
+it("hurries the running call when a nested one waits for it", () => {
+  const hurry = jest.fn();
+  bed.take("a.1", { hurry });
+  begin("a.2", "b.1");
+  expect(hurry).not.toHaveBeenCalled();
+  bed.take("a.in", { by: "b.1" });
+  expect(hurry).toHaveBeenCalledTimes(1);
+});
