@@ -20,9 +20,12 @@ function keep(environment, runtime) {
   // The framework adds handlers for each file, and does not remove them.
   const handlers = global[Symbol.for("EVENT_HANDLERS")];
   const { length } = handlers;
+  const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = global;
   const reset = () => {
     environment.fakeTimersModern.useRealTimers();
     runtime.restoreAllMocks();
+    // Restoring a spy on a fake timer puts the fake one back.
+    Object.assign(global, { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate });
     global[Symbol.for("TEST_TIMEOUT_SYMBOL")] = undefined;
     handlers.length = length;
     circus.resetState();

@@ -17,10 +17,14 @@ const FILES = [
   ['jest.setTimeout(1); it("hangs", () => new Promise(() => {}));', "failed"],
   ['afterEach(() => expect(1).toBe(2)); it("has a failing hook", () => {});', "failed"],
   ['it.only("leaves", () => { jest.useFakeTimers().spyOn(Math, "abs"); });', "passed"],
+  [
+    'it("spies", () => { jest.useFakeTimers().spyOn(global, "setTimeout"); jest.useRealTimers(); });',
+    "passed",
+  ],
   ['it("throws later", () => new Promise(() => setTimeout(() => { throw 1; })));', "failed"],
   [
     `it("has the modules of the others, and nothing else", async () => {
-      expect([files.length, jest.isMockFunction(Math.abs)]).toEqual([7, false]);
+      expect([files.length, jest.isMockFunction(Math.abs)]).toEqual([8, false]);
       await new Promise((done) => setTimeout(done, 50));
     });`,
     "passed",
@@ -56,7 +60,7 @@ it("each file has its own tests and verdict", () => {
     const { stdout } = spawnSync(process.execPath, args, { encoding: "utf8" });
     const { testResults } = JSON.parse(stdout) as Report;
     expect(testResults.map(({ status }) => status)).toEqual(FILES.map(([, status]) => status));
-    expect(testResults.map((one) => one.assertionResults.length)).toEqual([1, 0, 1, 1, 1, 1, 1]);
+    expect(testResults.map((one) => one.assertionResults.length)).toEqual([1, 0, 1, 1, 1, 1, 1, 1]);
   } finally {
     rmSync(folder, { recursive: true });
   }
