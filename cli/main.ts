@@ -3,6 +3,7 @@
 import { Command, InvalidArgumentError } from "commander";
 
 import { VERSION } from "#api/base/index.ts";
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 
 import { addCallCommands } from "./calls/commands.ts";
 import { withTarget } from "./calls/gateway-command.ts";
@@ -24,7 +25,7 @@ interface DevFlags {
 
 /** Runs a command line, without node and script; ends the process with code 1 if it fails. */
 export async function runOaas(args: readonly string[], programOf: ProgramOf): Promise<void> {
-  onClosedPipe(() => process.exit(CLOSED_PIPE_CODE));
+  onClosedPipe(() => endProcess(CLOSED_PIPE_CODE));
   try {
     if (process.versions["pnp"] !== undefined) {
       throw new Problem(
@@ -36,7 +37,7 @@ export async function runOaas(args: readonly string[], programOf: ProgramOf): Pr
   } catch (cause: unknown) {
     if (!(cause instanceof Problem)) throw cause;
     process.stderr.write(`error: ${cause.message}\n  ${cause.advice}\n`);
-    process.exit(1);
+    endProcess(1);
   }
 }
 

@@ -2,6 +2,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
 
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
+
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /**
@@ -14,7 +16,7 @@ export async function withTemporary<T>(
 ): Promise<T> {
   const folder = mkdtempSync(join(parent, ".oaas-lines-"));
   const remove = (): void => rmSync(folder, { recursive: true, force: true });
-  const exit = (signal: NodeJS.Signals): never => process.exit(128 + constants.signals[signal]);
+  const exit = (signal: NodeJS.Signals): never => endProcess(128 + constants.signals[signal]);
   // `oaas dev` has its own handlers, which shut it down in order.
   const signals = SIGNALS.filter((signal) => process.listenerCount(signal) === 0);
   for (const signal of signals) process.on(signal, exit);

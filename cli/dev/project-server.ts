@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import { errorReasons, type Logger } from "#api/base/index.ts";
 import { disablePretenuring } from "#workloads/platform/functions/index.ts";
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import type { ShutdownStep } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 
@@ -80,7 +81,7 @@ export async function openServer(project: Project, options: ServerOptions): Prom
       log.error("the state cannot be written; oaas dev is stopping", {
         error: errorReasons(cause),
       });
-      process.exit(4);
+      endProcess(4);
     },
   });
   const hosts = new SpareHost({

@@ -10,6 +10,7 @@ import { Command, InvalidArgumentError, Option } from "commander";
 
 import { errorMessage } from "#api/base/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
 import { openServer, type ProjectServer, type ServerOptions } from "../dev/project-server.ts";
@@ -75,7 +76,7 @@ async function run(flags: Flags, classProgram: readonly string[]): Promise<void>
   const report = await opening.then(serve).catch(refusalOf);
   if (isOwned) reportToOwner(report);
   else if (report.kind === "ready") tell(`ready on port ${report.port}`);
-  else process.stderr.write(`error: ${report.problem}\n`, () => process.exit(1));
+  else process.stderr.write(`error: ${report.problem}\n`, () => endProcess(1));
 }
 
 interface Opened {

@@ -24,6 +24,7 @@ export type RuleName =
   | "pure"
   | "clock"
   | "process-env"
+  | "process-exit"
   | "exports"
   | "tests"
   | "markers"

@@ -269,6 +269,11 @@ describe("calls", () => {
     expect(where("hack/cluster/a.ts")).toBe(0);
   });
 
+  it("ends the programs through one function", () => {
+    const where = (path: string): number => tidy({ [path]: "process.exit(1);" }).length;
+    expect(["workloads/odgm/main.ts", "cli/main.ts", "hack/a.ts"].map(where)).toEqual([1, 1, 0]);
+  });
+
   it.each(["time.clock.nowMs()", "memberClock.nowMs", "Date.now()", "nowOf(time)"])(
     "keeps %s behind the clock gate of odgm",
     (read) => {

@@ -12,6 +12,7 @@ import {
   isLinuxAtLeast,
   setPoolThreads,
 } from "#workloads/platform/kernel/index.ts";
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
 import { startWatchdog, watchdogSocket } from "./device/watchdog.ts";
@@ -71,7 +72,7 @@ async function run(config: CsiOptions): Promise<void> {
   } catch (cause: unknown) {
     log.error("cannot serve", { error: errorMessage(cause) });
     // The health server would keep the process alive, and the kubelet would never restart it.
-    process.exit(1);
+    endProcess(1);
   }
 }
 

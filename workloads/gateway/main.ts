@@ -13,6 +13,7 @@ import {
 import { parseRelayEnv, type RelayConfig } from "#api/workload/oaas/programs/relay.ts";
 import { disablePretenuring } from "#workloads/platform/functions/index.ts";
 import { batchedWrite, createLogger } from "#workloads/platform/log/index.ts";
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 
@@ -112,7 +113,7 @@ const env = { ...process.env, ...fromFlags() };
 const parsed = parseRelayEnv(env) ?? parseGatewayEnv(env);
 if (parsed.kind === "invalid") {
   for (const problem of parsed.problems) process.stderr.write(`gateway: ${problem}\n`);
-  process.exit(2);
+  endProcess(2);
 }
 const { config } = parsed;
 const service = "targetsFile" in config ? "relay" : "gateway";
@@ -126,5 +127,5 @@ try {
   await ("targetsFile" in config ? runRelay(config, log) : runGateway(config, log));
 } catch (cause: unknown) {
   log.error(`the ${service} did not start`, { error: errorReasons(cause) });
-  process.exit(1);
+  endProcess(1);
 }

@@ -6,6 +6,7 @@ import { Command, InvalidArgumentError } from "commander";
 import { ANY_HOST, errorMessage } from "#api/base/index.ts";
 import { mdsPorts } from "#api/workload/rawstor/mds.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
 import { startMds, type Endpoint, type MdsConfig } from "./program.ts";
@@ -92,6 +93,6 @@ async function serve(config: MdsConfig): Promise<void> {
     log.info("mds serves", { port });
   } catch (cause: unknown) {
     log.error("mds did not start", { error: errorMessage(cause) });
-    process.exit(1);
+    endProcess(1);
   }
 }

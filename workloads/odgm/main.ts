@@ -5,6 +5,7 @@ import { errorMessage, errorReasons, VERSION } from "#api/base/index.ts";
 import { BACKUP_REFUSED_CODE, renderReport } from "#api/workload/oaas/programs/backup.ts";
 import { disablePretenuring } from "#workloads/platform/functions/index.ts";
 import { createLogger, exitOnSignal, silentLogger } from "#workloads/platform/index.ts";
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 
 import { leaveReport, runJob } from "./backup/job/job.ts";
@@ -46,8 +47,8 @@ if (commandLine.kind === "exit") {
   });
   process.stdout.write(`${renderReport(report)}\n`);
   leaveReport(report, log);
-  if (report.kind === "done") process.exit(0);
-  process.exit(report.refusal === undefined ? 1 : BACKUP_REFUSED_CODE);
+  if (report.kind === "done") endProcess(0);
+  endProcess(report.refusal === undefined ? 1 : BACKUP_REFUSED_CODE);
 } else {
   const { config } = commandLine;
   memberClock.guard();
@@ -65,7 +66,7 @@ if (commandLine.kind === "exit") {
       version: programVersion(),
       onStoreFailure: (cause) => {
         log.error("the store failed; this process ends", { error: errorReasons(cause) });
-        process.exit(4);
+        endProcess(4);
       },
     });
     const steps = starting.then((running) => [...running.shutdown, ...flush]);
@@ -73,7 +74,7 @@ if (commandLine.kind === "exit") {
     await starting;
   } catch (cause: unknown) {
     log.error("cannot start", { error: errorReasons(cause) });
-    process.exit(cause instanceof DataDirError ? 3 : 1);
+    endProcess(cause instanceof DataDirError ? 3 : 1);
   }
 }
 

@@ -12,6 +12,7 @@ import { errorMessage } from "#api/base/index.ts";
 import { encodeCodeReport, REPORT_BYTES_MAX } from "#api/workload/oaas/classes/code.ts";
 import type { CodeReport } from "#api/workload/oaas/classes/code.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 
 import { checkBundle, checkImage, checkSource, SourceError, storageProblemOf } from "./check.ts";
 import { SUPERVISED_FLAG, type Progress } from "./crashes/supervisor.ts";
@@ -58,10 +59,10 @@ async function check(
     if (text.length > REPORT_BYTES_MAX) throw new SourceError(TOO_LONG);
     tell(text);
     // Exit explicitly, because the module may have started timers or connections.
-    process.exit(0);
+    endProcess(0);
   } catch (cause: unknown) {
     tell(errorMessage(cause));
-    process.exit(1);
+    endProcess(1);
   }
 }
 
@@ -105,6 +106,6 @@ export async function runCommand(env: NodeJS.ProcessEnv): Promise<void> {
   logUnhandledErrors();
   await program.parseAsync().catch((cause: unknown) => {
     process.stderr.write(`runner: ${errorMessage(cause)}\n`);
-    process.exit(1);
+    endProcess(1);
   });
 }

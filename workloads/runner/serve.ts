@@ -4,6 +4,7 @@ import { readFile } from "node:fs/promises";
 import { errorMessage } from "#api/base/index.ts";
 import { callTimeoutOf } from "#api/workload/oaas/classes/code.ts";
 import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { withOwnAlarmsOnly } from "#workloads/sdk/classes/state/alarms.ts";
 import { callableMethods, timeoutOf } from "#workloads/sdk/classes/api/decorators.ts";
 import { classHandlers } from "#workloads/sdk/classes/host/host.ts";
@@ -39,7 +40,7 @@ export async function serveClass(
 ): Promise<void> {
   const target = await loadClass(path).catch((cause: unknown) => {
     process.stderr.write(`the class cannot be loaded: ${errorMessage(cause)}\n`);
-    process.exit(1);
+    endProcess(1);
   });
   const log = classLogger();
   for (const warning of classWarnings(target)) log.warn(warning);

@@ -2,6 +2,7 @@
 // state of an object lives only for one call, so the other calls can go on.
 import type { Logger } from "#api/base/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 
 import { fieldsOf, origins } from "./crashes/origin.ts";
 
@@ -18,7 +19,7 @@ export function logUnhandledErrors(): void {
   });
   process.on("uncaughtException", (error: NodeJS.ErrnoException) => {
     // If the log has no reader, logging this error would raise it again.
-    if (error.code === "EPIPE" && !process.stdout.writable) process.exit(1);
+    if (error.code === "EPIPE" && !process.stdout.writable) endProcess(1);
     log.error("uncaught exception", { ...fieldsOf(origins.getStore()), error });
   });
 }

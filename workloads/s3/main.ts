@@ -5,6 +5,7 @@ import { errorMessage } from "#api/base/index.ts";
 import { s3Env, type S3GatewayConfig } from "#api/workload/s3/s3.ts";
 import { podKubeClient } from "#workloads/platform/kube/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
 import { startGateway } from "./program.ts";
@@ -34,5 +35,5 @@ try {
   log.info("the S3 gateway serves", { store: config.store });
 } catch (cause: unknown) {
   log.error("the S3 gateway did not start", { error: errorMessage(cause) });
-  process.exit(1);
+  endProcess(1);
 }

@@ -8,6 +8,7 @@ import {
   SERVED_MESSAGE,
 } from "#api/workload/oaas/programs/function.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 
@@ -91,7 +92,7 @@ export async function runFunctions(
   const parsed = parseFunctionEnv(about.env);
   if (parsed.kind === "invalid") {
     for (const problem of parsed.problems) process.stderr.write(`${service}: ${problem}\n`);
-    process.exit(2);
+    endProcess(2);
   }
   const { config } = parsed;
   let client: ObjectClient | undefined;
@@ -126,6 +127,6 @@ export async function runFunctions(
     log.info(SERVED_MESSAGE, { port: server.port });
   } catch (cause: unknown) {
     log.error("the functions did not start", { error: errorReasons(cause) });
-    process.exit(1);
+    endProcess(1);
   }
 }

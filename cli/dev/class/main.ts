@@ -8,6 +8,7 @@ import { dirname } from "node:path";
 
 import { FUNCTION_ENV } from "#api/workload/oaas/programs/function.ts";
 import { parsePrincipal, PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { faultOf } from "#workloads/runner/check.ts";
 import { loadClass, reportOf } from "#workloads/runner/load.ts";
 import { serveClass } from "#workloads/runner/serve.ts";
@@ -69,14 +70,14 @@ async function serve(order: Extract<ClassOrder, { kind: "serve" }>, socket: obje
     await serveClass(module, env, { socket, onFirstCall, admit });
   } catch (cause: unknown) {
     await tell({ kind: "refused", problem: faultOf(cause, file, folder) + lastRead });
-    process.exit(1);
+    endProcess(1);
   }
 }
 
 process.setSourceMapsEnabled(true);
 logUnhandledErrors();
 // The parent process has ended.
-process.on("disconnect", () => process.exit());
+process.on("disconnect", () => endProcess(0));
 process.on("message", (order: ClassOrder, socket: unknown) => {
   if (order.kind === "serve") void serve(order, socket as object);
   else if (order.port === undefined) close();

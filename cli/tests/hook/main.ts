@@ -8,6 +8,8 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 
 import { transformSync } from "esbuild";
 
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
+
 import { candidatesOf } from "../../bundle/endings.ts";
 import { aliasTargets, needsJsxSettings, readTsconfig } from "../../bundle/tsconfig.ts";
 import { tsconfigProblem, withJsxSettings, type Tsconfig } from "../../bundle/tsconfig.ts";
@@ -35,7 +37,7 @@ function installed<T>(resolve: () => T): T {
   } catch (cause: unknown) {
     if ((cause as NodeJS.ErrnoException).code !== "ERR_MODULE_NOT_FOUND") throw cause;
     process.stderr.write('error: tests need the package "oaas": install it in this project\n');
-    process.exit(1);
+    endProcess(1);
   }
 }
 

@@ -1,12 +1,13 @@
 // Finds code that the compiler accepts but the style forbids: the clock and randomness in pure
-// layers, the environment outside of the places that parse it, focused or skipped tests, and
-// default exports.
+// layers, the environment outside of the places that parse it, exits that can hang, focused or
+// skipped tests, and default exports.
 import type { FileFacts, Finding, RuleName, SyntaxFacts } from "../model.ts";
 import { isPure, placeOf } from "./layers.ts";
 
 const IMPURE = ["Date.now", "Math.random", "performance.now", "crypto.randomUUID"];
 const ENVIRONMENT_FILES =
   /^(operators\/[^/]+\/options\.ts|workloads\/([^/]+|sdk\/samples\/[^/]+)\/main\.ts)$/;
+const EXIT_FILE = "workloads/platform/shutdown/exit.ts";
 const TEST_MODIFIERS = /^(it|test|describe)\.(only|skip|todo|failing)$/;
 
 /** Banned calls and forms in every source file. */
@@ -16,6 +17,7 @@ export function checkCalls(files: readonly FileFacts[]): readonly Finding[] {
     const found = [
       ...impureCalls(file.path, file.syntax),
       ...environmentReads(file.path, file.syntax),
+      ...exits(file.path, file.syntax),
       ...testModifiers(file.path, file.syntax),
       ...defaultExports(file.path, file.syntax),
     ];
@@ -63,6 +65,15 @@ function environmentReads(path: string, syntax: SyntaxFacts): readonly Found[] {
       line,
       message: "process.env belongs to operators/*/options.ts and workloads/*/main.ts",
     }));
+}
+
+function exits(path: string, syntax: SyntaxFacts): readonly Found[] {
+  const layer = placeOf(path)?.layer;
+  if (path === EXIT_FILE || layer === "6 tools" || layer === "5 example") return [];
+  const message = `process.exit can wait for ever; call endProcess of ${EXIT_FILE}`;
+  return syntax.accesses
+    .filter(({ text }) => text === "process.exit")
+    .map(({ line }) => ({ rule: "process-exit", line, message }));
 }
 
 function testModifiers(path: string, syntax: SyntaxFacts): readonly Found[] {

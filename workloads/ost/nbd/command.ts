@@ -8,6 +8,7 @@ import { parseHostPort, type HostPort } from "#api/workload/host-port.ts";
 import { NBD_COMMAND, nbdPorts } from "#api/workload/rawstor/nbd.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
 import { VolumeExport, type ExportConfig } from "./export.ts";
@@ -52,7 +53,7 @@ export async function runExport(args: readonly string[], isInPod: boolean): Prom
   };
   const running = run().catch((cause: unknown) => {
     log.error("cannot export", { error: errorReasons(cause) });
-    process.exit(1);
+    endProcess(1);
   });
   const stop = (): Promise<void> => {
     exported.stop();

@@ -2,6 +2,8 @@
 // exits. A second signal ends it at once.
 import { errorReasons, type Logger } from "#api/base/index.ts";
 
+import { endProcess } from "./exit.ts";
+
 /** One resource to close. Steps run in the order in which they were given. */
 export interface ShutdownStep {
   readonly name: string;
@@ -67,13 +69,13 @@ export function exitOnSignal(options: {
   const steps = Promise.resolve(options.steps).catch((): readonly ShutdownStep[] => []);
   let ending = false;
   const end = (signal: NodeJS.Signals): void => {
-    if (ending) process.exit(130);
+    if (ending) endProcess(130);
     ending = true;
     options.log.info("shutting down", { signal });
     void runShutdown(steps, options).then(({ failed }) => {
       if (failed.length > 0) options.log.error("shutdown was not clean", { failed });
       else options.log.info("shut down");
-      process.exit(failed.length > 0 ? 1 : 0);
+      endProcess(failed.length > 0 ? 1 : 0);
     });
   };
   process.on("SIGTERM", end);

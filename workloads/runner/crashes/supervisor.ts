@@ -11,6 +11,7 @@ import { constants } from "node:os";
 
 import { hostToBind } from "#api/base/any-host.ts";
 import { parseFunctionEnv } from "#api/workload/oaas/programs/function.ts";
+import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 
 import { keepSocket, type KeptSocket } from "./kept-socket.ts";
 
@@ -34,7 +35,7 @@ export async function supervise(args: readonly string[], env: NodeJS.ProcessEnv)
   closeInspector();
   const socket = await bind(env).catch((cause: unknown) => {
     logError("the functions did not start", { error: String(cause) });
-    process.exit(1);
+    endProcess(1);
   });
   let child: ChildProcess | undefined;
   let isEnding = false;
@@ -51,10 +52,10 @@ export async function supervise(args: readonly string[], env: NodeJS.ProcessEnv)
     socket.sendTo(child, "socket");
     const { code, progress } = await ended(child, isFirst);
     idleLosses = progress === "called" ? 0 : idleLosses + 1;
-    if (isEnding || (isFirst && progress === undefined)) process.exit(code);
+    if (isEnding || (isFirst && progress === undefined)) endProcess(code);
     if (idleLosses === IDLE_LOSSES_MAX) {
       logError(`the process has ended ${IDLE_LOSSES_MAX} times without a call`, { code });
-      process.exit(code || 1);
+      endProcess(code || 1);
     }
     logError("the process has ended and starts again", { code });
   }
@@ -64,7 +65,7 @@ async function bind(env: NodeJS.ProcessEnv): Promise<KeptSocket> {
   const parsed = parseFunctionEnv(env);
   if (parsed.kind === "invalid") {
     for (const problem of parsed.problems) process.stderr.write(`class: ${problem}\n`);
-    process.exit(2);
+    endProcess(2);
   }
   const { host, port } = parsed.config;
   const name = host && hostToBind(host);

@@ -1,0 +1,38 @@
+// A program ends although one of its threads is stuck in a file operation, as on a hung disk.
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { expect, it } from "@jest/globals";
+
+const ROOT = join(import.meta.dirname, "..", "..", "..");
+
+// Opening a named pipe blocks until it has a writer.
+const PROGRAM = `
+  import { open } from "node:fs/promises";
+  import { batchedWrite } from "#workloads/platform/log/index.ts";
+  import { endProcess } from "#workloads/platform/shutdown/exit.ts";
+  const write = batchedWrite();
+  void open(process.argv[1]);
+  setTimeout(() => {
+    write("the last line\\n");
+    endProcess(4);
+  }, 100);
+`;
+
+it("a program with a stuck thread ends with its code and its last log line", () => {
+  const folder = mkdtempSync(join(tmpdir(), "exit-"));
+  try {
+    const pipe = join(folder, "pipe");
+    execFileSync("mkfifo", [pipe]);
+    const { status, stderr } = spawnSync(
+      process.execPath,
+      ["--input-type=module", "--eval", PROGRAM, pipe],
+      { cwd: ROOT, encoding: "utf8", timeout: 20_000, killSignal: "SIGKILL" },
+    );
+    expect([status, stderr]).toEqual([4, "the last line\n"]);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
