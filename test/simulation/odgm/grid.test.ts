@@ -118,7 +118,7 @@ describe("replicas that merge", () => {
   });
 
   it("keep their promises when writes are missing in the store of one of them", async () => {
-    for (const seed of [23, 57]) {
+    for (const seed of [18, 57]) {
       const recorder = new Recorder({ keepsAll: false });
       expect([seed, await runMstGrid(seed, recorder)]).toEqual([seed, []]);
       expect(recorder.faults["damage-mended"]).toBe(1);

@@ -55,6 +55,7 @@ export const suite: Suite = {
     "bit-rot": 10,
     "full-disk": 40,
     "slow-disk": 40,
+    "hung-disk": 10,
     "sync-fails": 6,
     "clock-jump": 40,
     members: 6,

@@ -248,15 +248,11 @@ const KINDS: Readonly<Record<string, Fault>> = {
   "slow-disk": (faults) => {
     const { backend } = faults.running() ?? {};
     if (backend === undefined) return false;
-    Object.assign(backend.speed, { fromMs: 5, toMs: 20 + faults.upTo(600) });
-    faults.undo([500, 4_000], () => Object.assign(backend.speed, { fromMs: 0.3, toMs: 2 }));
-    return true;
-  },
-  // Long enough for a leader to give up its groups.
-  "hung-disk": (faults) => {
-    const { backend } = faults.running() ?? {};
-    if (backend === undefined) return false;
-    Object.assign(backend.speed, { fromMs: 2_000, toMs: 6_000 });
+    const toMs = 20 + faults.upTo(600);
+    // The slowest third hang for so long that a leader gives up its groups.
+    const isHung = toMs > 420;
+    if (isHung) faults.around.count("hung-disk");
+    Object.assign(backend.speed, isHung ? { fromMs: 2_000, toMs: 6_000 } : { fromMs: 5, toMs });
     faults.undo([500, 4_000], () => Object.assign(backend.speed, { fromMs: 0.3, toMs: 2 }));
     return true;
   },
