@@ -14,7 +14,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file oaas-admin.proto.
  */
 export const file_oaas_admin: GenFile = /*@__PURE__*/
-  fileDesc("ChBvYWFzLWFkbWluLnByb3RvEgRvYWFzIhIKEEdldFN0YXR1c1JlcXVlc3QioQcKDE1lbWJlclN0YXR1cxISCgpjb2xsZWN0aW9uGAEgASgJEg8KB29yZGluYWwYAiABKA0SJQoLc3RvcmVfc3RhdGUYAyABKA4yEC5vYWFzLlN0b3JlU3RhdGUSFQoNc3RvcmVfbWVzc2FnZRgEIAEoCRITCgtpbmNhcm5hdGlvbhgFIAEoCRIWCg5mb3JtYXRfdmVyc2lvbhgGIAEoDRISCgpnZW5lcmF0aW9uGAcgASgEEhcKD21ldGFfZ2VuZXJhdGlvbhgIIAEoBBIhCgZzaGFyZHMYCSADKAsyES5vYWFzLlNoYXJkU3RhdHVzEhYKDmNhcGFjaXR5X2J5dGVzGAogASgEEhIKCnVzZWRfYnl0ZXMYCyABKAQSFwoPcHJvZ3JhbV92ZXJzaW9uGAwgASgJEhYKDmNvbnRlbnRfZGlnZXN0GA0gASgJEicKCWNvbW1pdHRlZBgOIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSEAoIaWRlbnRpdHkYDyABKAkSHgoEbWV0YRgQIAEoCzIQLm9hYXMuUmFmdFN0YXR1cxIQCghyZXNpZ25lZBgRIAEoCBISCgpvYmplY3RfaWRzGBIgASgJEhkKEXdhbnRlZF9vYmplY3RfaWRzGBMgASgJEhYKDmVuZm9yY2VzX3J1bGVzGBQgASgIEhYKDmNvbnZlcnRzX2Jhc2ljGBUgASgIEhgKEGNoZWNrc192YXJpYWJsZXMYRiABKAgSDwoHaXNfZ3JpZBgoIAEoCBImCgdjbGFzc2VzGCkgAygLMhUub2Fhcy5HcmlkQ2xhc3NTdGF0dXMSGQoRc2VydmVzX3JlZmVyZW5jZXMYMiABKAgSFAoMc2VydmVzX3NpdGVzGDwgASgIEg8KB2ZvdW5kZXIYPSABKAkSIAoFc2l0ZXMYPiADKAsyES5vYWFzLlNpdGVDb250YWN0EhgKEHRydXN0ZWRfY2x1c3RlcnMYPyADKAkSGAoQcmV2b2tlZF9jbHVzdGVycxhAIAMoCRITCgtjYWxsX2Zvcm1hdBhHIAEoDRI0ChNmYWlsaW5nX2Nvbm5lY3Rpb25zGEggAygLMhcub2Fhcy5GYWlsaW5nQ29ubmVjdGlvbhIVCg1jbG9ja19za2V3X21zGEkgASgSEiUKC3JlY2VudF9ydW5zGEogAygLMhAub2Fhcy5SZWNlbnRSdW5zEhQKDGRpc2tfc3RhbGxlZBhLIAEoCCKPAQoKUmVjZW50UnVucxISCgpjb2xsZWN0aW9uGAEgASgJEhAKCGZ1bmN0aW9uGAIgASgJEhAKCHJldmlzaW9uGAMgASgJEgwKBHJ1bnMYBCABKA0SDgoGZmFpbGVkGAUgASgNEgwKBGNvZGUYBiABKAkSHQoFY3Jhc2gYByABKAsyDi5vYWFzLlJ1bkNyYXNoIjcKCFJ1bkNyYXNoEg4KBm9iamVjdBgBIAEoCRINCgVjYXVzZRgCIAEoCRIMCgRsaW5lGAMgASgJImwKEUZhaWxpbmdDb25uZWN0aW9uEiYKBnRhcmdldBgBIAEoDjIWLm9hYXMuQ29ubmVjdGlvblRhcmdldBIPCgdhZGRyZXNzGAIgASgJEg0KBWVycm9yGAMgASgJEg8KB2xhc3RpbmcYBCABKAgiVQoLU2l0ZUNvbnRhY3QSDAoEc2l0ZRgBIAEoDRIRCglyZWFjaGFibGUYAiABKAgSEQoJc2lsZW50X21zGAMgASgEEhIKCmdlbmVyYXRpb24YBCABKAQiegoPR3JpZENsYXNzU3RhdHVzEhIKCmNvbGxlY3Rpb24YASABKAkSEAoIcG9zaXRpb24YAiABKA0SEgoKZ2VuZXJhdGlvbhgDIAEoBBISCgpvYmplY3RfaWRzGAQgASgJEhkKEXdhbnRlZF9vYmplY3RfaWRzGAUgASgJIq8DCgtTaGFyZFN0YXR1cxIRCglwYXJ0aXRpb24YASABKA0SHwoFc3RhdGUYAiABKA4yEC5vYWFzLlNoYXJkU3RhdGUSDgoGbGVhZGVyGAMgASgIEg8KB29iamVjdHMYBCABKAQSDQoFYnl0ZXMYBSABKAQSFQoNYXBwbGllZF9pbmRleBgGIAEoBBIPCgdtZXNzYWdlGAcgASgJEg4KBmxhZ19tcxgIIAEoBBIeCgRyYWZ0GAkgASgLMhAub2Fhcy5SYWZ0U3RhdHVzEiMKBW1vdmVzGAogAygLMhQub2Fhcy5TbG90TW92ZVN0YXR1cxIPCgd1bmhlYXJkGAsgAygJEg8KB3JldGlyZWQYDCABKAgSEQoJaW5oZXJpdGVkGA0gAygJEioKCmNvbnZlcnNpb24YDiABKAsyFi5vYWFzLkNvbnZlcnNpb25TdGF0dXMSHwoFY2FsbHMYDyABKAsyEC5vYWFzLkNhbGxIZWFsdGgSKQoNcGVuZGluZ19pbmRleBgQIAEoCzISLm9hYXMuUGVuZGluZ0luZGV4EhIKCmNvbGxlY3Rpb24YKCABKAkiMgoMUGVuZGluZ0luZGV4EgwKBG5hbWUYASABKAkSFAoMaXNfbWlncmF0aW5nGAIgASgIIqEBCgpDYWxsSGVhbHRoEg8KB2ZhaWxpbmcYASABKA0SFAoMZGVhZF9sZXR0ZXJzGAIgASgNEhgKEGV4YW1wbGVfZnVuY3Rpb24YAyABKAkSFAoMZXhhbXBsZV9jb2RlGAQgASgJEhIKCm1pc21hdGNoZXMYBSABKA0SGAoQZXhhbXBsZV9taXNtYXRjaBgGIAEoCRIOCgZwYXVzZWQYByABKA0iSQoQQ29udmVyc2lvblN0YXR1cxIkCgVzdGF0ZRgBIAEoDjIVLm9hYXMuQ29udmVyc2lvblN0YXRlEg8KB21lc3NhZ2UYAiABKAkiRgoOU2xvdE1vdmVTdGF0dXMSCgoCaWQYASABKAQSKAoIcHJvZ3Jlc3MYAiABKA4yFi5vYWFzLlNsb3RNb3ZlUHJvZ3Jlc3Mi1wEKClJhZnRTdGF0dXMSHAoEcm9sZRgBIAEoDjIOLm9hYXMuUmFmdFJvbGUSDAoEdGVybRgCIAEoBBIOCgZsZWFkZXIYAyABKAkSDgoGdm90ZXJzGAQgAygJEhAKCGxlYXJuZXJzGAUgAygJEhAKCG91dGdvaW5nGAYgAygJEhQKDGNvbW1pdF9pbmRleBgHIAEoBBInCgdtZW1iZXJzGAggAygLMhYub2Fhcy5SYWZ0TWVtYmVyU3RhdHVzEhoKEnJlYWNoZWRfZ2VuZXJhdGlvbhgJIAEoBCJxChBSYWZ0TWVtYmVyU3RhdHVzEhMKC2luY2FybmF0aW9uGAEgASgJEhMKC2xhZ19lbnRyaWVzGAIgASgEEg4KBmFjdGl2ZRgDIAEoCBIRCgljYXVnaHRfdXAYBCABKAgSEAoIc25hcHNob3QYBSABKAgiRgoNRm9ybWF0UmVxdWVzdBISCgpjb2xsZWN0aW9uGAEgASgJEg8KB29yZGluYWwYAiABKA0SEAoIaWRlbnRpdHkYAyABKAkiJQoORm9ybWF0UmVzcG9uc2USEwoLaW5jYXJuYXRpb24YASABKAkiqwUKDkNvbGxlY3Rpb25TcGVjEhIKCmNvbGxlY3Rpb24YASABKAkSDwoHcGFja2FnZRgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEhQKDHBhcnRpdGlvbmluZxgEIAEoCRIUCgxoYXNoX3ZlcnNpb24YBSABKA0SJwoHbWVtYmVycxgGIAMoCzIWLm9hYXMuQ29sbGVjdGlvbk1lbWJlchItCgpwYXJ0aXRpb25zGAcgAygLMhkub2Fhcy5QYXJ0aXRpb25Bc3NpZ25tZW50EiMKBXNsb3RzGAggAygLMhQub2Fhcy5TbG90QXNzaWdubWVudBIrCglmdW5jdGlvbnMYCSADKAsyGC5vYWFzLkNvbGxlY3Rpb25GdW5jdGlvbhIyCgdvcHRpb25zGAogAygLMiEub2Fhcy5Db2xsZWN0aW9uU3BlYy5PcHRpb25zRW50cnkSEgoKc2hhcmRfdHlwZRgLIAEoCRISCgpwZXJzaXN0ZW50GAwgASgIEhAKCGRpc2FibGVkGA0gASgIEhsKE3Jlc29sdmVkX2NsYXNzX2pzb24YDiABKAkSEwoLbWV0YV92b3RlcnMYDyADKAQSHQoFbW92ZXMYECADKAsyDi5vYWFzLlNsb3RNb3ZlEhIKCm9iamVjdF9pZHMYESABKAkSGAoEZ3JpZBgoIAEoCzIKLm9hYXMuR3JpZBIPCgdyZXN0aW5nGCkgASgIEiMKBXNpdGVzGDwgAygLMhQub2Fhcy5Db2xsZWN0aW9uU2l0ZRIRCgluZXh0X3NpdGUYPSABKA0SDwoHZm91bmRlchg+IAEoCRITCgtjYWxsX2Zvcm1hdBhHIAEoDRouCgxPcHRpb25zRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKrAQoOQ29sbGVjdGlvblNpdGUSDgoGbnVtYmVyGAEgASgNEhMKC2Vudmlyb25tZW50GAIgASgJEg8KB2NsdXN0ZXIYAyABKAkSEQoJbmFtZXNwYWNlGAQgASgJEgwKBG5hbWUYBSABKAkSKwoJZnVuY3Rpb25zGAYgAygLMhgub2Fhcy5Db2xsZWN0aW9uRnVuY3Rpb24SFQoNemVub2hfcm91dGVycxgUIAMoCSI/CgRHcmlkEiAKB2NsYXNzZXMYASADKAsyDy5vYWFzLkdyaWRDbGFzcxIVCg1uZXh0X3Bvc2l0aW9uGAIgASgNIrcBCglHcmlkQ2xhc3MSEAoIcG9zaXRpb24YASABKA0SIgoEc3BlYxgCIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSFQoNd2l0aG91dF96ZW5vaBgDIAEoCBINCgVvd25lchgEIAEoCRIaChJkZWxldGVkX3dpdGhfb3duZXIYBSABKAgSFwoPd2FudGVkX3JlcGxpY2FzGAYgASgNEhkKEXdhbnRlZF9zaGFyZF90eXBlGAcgASgJInMKCFNsb3RNb3ZlEgoKAmlkGAEgASgEEgwKBGZyb20YAiABKA0SCgoCdG8YAyABKA0SHQoFc2xvdHMYBCADKAsyDi5vYWFzLlNsb3RTcGFuEiIKBXN0YXRlGAUgASgOMhMub2Fhcy5TbG90TW92ZVN0YXRlIicKCFNsb3RTcGFuEg0KBWZpcnN0GAEgASgNEgwKBGxhc3QYAiABKA0igQEKEENvbGxlY3Rpb25NZW1iZXISCgoCaWQYASABKAQSEwoLZW52aXJvbm1lbnQYAiABKAkSDwoHb3JkaW5hbBgDIAEoDRITCgtpbmNhcm5hdGlvbhgEIAEoCRIUCgxsaW5rX2FkZHJlc3MYBSABKAkSEAoIZGF0YV91cmwYBiABKAki9QEKE1BhcnRpdGlvbkFzc2lnbm1lbnQSEQoJcGFydGl0aW9uGAEgASgNEg8KB21lbWJlcnMYAiADKAQSDwoHZm91bmRlZBgDIAEoBBIQCghmb3VuZGVycxgEIAMoCRIRCgl1bnNsb3R0ZWQYBSABKAgSEAoIcmV0aXJpbmcYBiADKAQSDwoHcmV0aXJlZBgHIAMoCRIzCgVzaW5jZRgIIAMoCzIkLm9hYXMuUGFydGl0aW9uQXNzaWdubWVudC5TaW5jZUVudHJ5GiwKClNpbmNlRW50cnkSCwoDa2V5GAEgASgEEg0KBXZhbHVlGAIgASgEOgI4ASJACg5TbG90QXNzaWdubWVudBINCgVmaXJzdBgBIAEoDRIMCgRsYXN0GAIgASgNEhEKCXBhcnRpdGlvbhgDIAEoDSK5BQoSQ29sbGVjdGlvbkZ1bmN0aW9uEgwKBG5hbWUYASABKAkSCwoDdXJsGAIgASgJEhEKCXN0YXRlbGVzcxgDIAEoCBIPCgdzdGFuZGJ5GAQgASgIEhQKDGFjdGl2ZV9ncm91cBgFIAMoBBIQCghkaXNhYmxlZBgGIAEoCBIOCgZhY2Nlc3MYByABKAkSEgoKdGltZW91dF9tcxgIIAEoDRIRCglpbW11dGFibGUYCSABKAgSEwoLY29uY3VycmVuY3kYCiABKAkSGgoScmVzdWx0X3R0bF9zZWNvbmRzGAsgASgNEj8KDGRlZmF1bHRfYXJncxgMIAMoCzIpLm9hYXMuQ29sbGVjdGlvbkZ1bmN0aW9uLkRlZmF1bHRBcmdzRW50cnkSFwoPbWF4X2NvbmN1cnJlbmN5GA0gASgNEhUKDWRlZmF1bHRfcm91dGUYDiABKAgSEQoJY29uZGl0aW9uGA8gASgJEhAKCHByb3RvY29sGBAgASgJEg0KBW1hY3JvGBEgASgJEg8KB2J1aWx0aW4YEiABKAkSFwoPd2FrZV90aW1lb3V0X21zGBMgASgNEhAKCGV4dGVybmFsGBQgASgIEg8KB2R1cmFibGUYFSABKAgSFAoMb3V0cHV0X2NsYXNzGDIgASgJEhoKEnJlcXVpcmVkX3ZhcmlhYmxlcxhGIAMoCRIMCgRob2xkGEcgASgIEhAKCGF0dGVtcHRzGEggASgNEg4KBm1ldGhvZBhJIAEoCBIQCgh3b3JrZmxvdxhKIAEoCBIVCg1jb2RlX3JldmlzaW9uGEsgASgJEgwKBGh0dHAYTCADKAkSFQoNaW50ZXJydXB0aWJsZRhNIAEoCBoyChBEZWZhdWx0QXJnc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiUwoOUHJvcG9zZVJlcXVlc3QSGwoTZXhwZWN0ZWRfZ2VuZXJhdGlvbhgBIAEoBBIkCgZ3YW50ZWQYAiABKAsyFC5vYWFzLkNvbGxlY3Rpb25TcGVjIiUKD1Byb3Bvc2VSZXNwb25zZRISCgpnZW5lcmF0aW9uGAEgASgEIkcKDEFwcGx5UmVxdWVzdBIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYxITCgt2b3RlcnNfbG9zdBgCIAEoCCIjCg1BcHBseVJlc3BvbnNlEhIKCmdlbmVyYXRpb24YASABKAQiMgoMQWRvcHRSZXF1ZXN0EiIKBHNwZWMYASABKAsyFC5vYWFzLkNvbGxlY3Rpb25TcGVjIiMKDUFkb3B0UmVzcG9uc2USEgoKZ2VuZXJhdGlvbhgBIAEoBCISChBHZXRTZXJ2ZWRSZXF1ZXN0IjcKEUdldFNlcnZlZFJlc3BvbnNlEiIKBHNwZWMYASABKAsyFC5vYWFzLkNvbGxlY3Rpb25TcGVjIiAKDVJlc2lnblJlcXVlc3QSDwoHc2Vjb25kcxgBIAEoDSIQCg5SZXNpZ25SZXNwb25zZSqJAQoKU3RvcmVTdGF0ZRIbChdTVE9SRV9TVEFURV9VTlNQRUNJRklFRBAAEhUKEVNUT1JFX1NUQVRFX0VNUFRZEAESFQoRU1RPUkVfU1RBVEVfUkVBRFkQAhIXChNTVE9SRV9TVEFURV9GT1JFSUdOEAMSFwoTU1RPUkVfU1RBVEVfUkVGVVNFRBAEKpQBChBDb25uZWN0aW9uVGFyZ2V0EiEKHUNPTk5FQ1RJT05fVEFSR0VUX1VOU1BFQ0lGSUVEEAASHgoaQ09OTkVDVElPTl9UQVJHRVRfREFUQV9QT0QQARIdChlDT05ORUNUSU9OX1RBUkdFVF9HQVRFV0FZEAISHgoaQ09OTkVDVElPTl9UQVJHRVRfRlVOQ1RJT04QAyqQAQoKU2hhcmRTdGF0ZRIbChdTSEFSRF9TVEFURV9VTlNQRUNJRklFRBAAEhgKFFNIQVJEX1NUQVRFX1NUQVJUSU5HEAESFQoRU0hBUkRfU1RBVEVfUkVBRFkQAhIWChJTSEFSRF9TVEFURV9GQUlMRUQQAxIcChhTSEFSRF9TVEFURV9TVE9SQUdFX0ZVTEwQBCqNAQoPQ29udmVyc2lvblN0YXRlEiAKHENPTlZFUlNJT05fU1RBVEVfVU5TUEVDSUZJRUQQABIdChlDT05WRVJTSU9OX1NUQVRFX0NIRUNLSU5HEAESGwoXQ09OVkVSU0lPTl9TVEFURV9QQVVTRUQQAhIcChhDT05WRVJTSU9OX1NUQVRFX0JMT0NLRUQQAyrYAQoQU2xvdE1vdmVQcm9ncmVzcxIiCh5TTE9UX01PVkVfUFJPR1JFU1NfVU5TUEVDSUZJRUQQABIeChpTTE9UX01PVkVfUFJPR1JFU1NfQ09QWUlORxABEh0KGVNMT1RfTU9WRV9QUk9HUkVTU19DT1BJRUQQAhIfChtTTE9UX01PVkVfUFJPR1JFU1NfQ1VUX09WRVIQAxIgChxTTE9UX01PVkVfUFJPR1JFU1NfQUNUSVZBVEVEEAQSHgoaU0xPVF9NT1ZFX1BST0dSRVNTX0NMRUFORUQQBSpqCghSYWZ0Um9sZRIZChVSQUZUX1JPTEVfVU5TUEVDSUZJRUQQABIWChJSQUZUX1JPTEVfRk9MTE9XRVIQARIUChBSQUZUX1JPTEVfTEVBREVSEAISFQoRUkFGVF9ST0xFX0xFQVJORVIQAyqKAQoNU2xvdE1vdmVTdGF0ZRIfChtTTE9UX01PVkVfU1RBVEVfVU5TUEVDSUZJRUQQABIbChdTTE9UX01PVkVfU1RBVEVfQ09QWUlORxABEhwKGFNMT1RfTU9WRV9TVEFURV9DVVRfT1ZFUhACEh0KGVNMT1RfTU9WRV9TVEFURV9BQ1RJVkFURUQQAzLFAwoJT2RnbUFkbWluEjcKCUdldFN0YXR1cxIWLm9hYXMuR2V0U3RhdHVzUmVxdWVzdBoSLm9hYXMuTWVtYmVyU3RhdHVzEjsKC1dhdGNoU3RhdHVzEhYub2Fhcy5HZXRTdGF0dXNSZXF1ZXN0GhIub2Fhcy5NZW1iZXJTdGF0dXMwARIzCgZGb3JtYXQSEy5vYWFzLkZvcm1hdFJlcXVlc3QaFC5vYWFzLkZvcm1hdFJlc3BvbnNlEjYKB1Byb3Bvc2USFC5vYWFzLlByb3Bvc2VSZXF1ZXN0GhUub2Fhcy5Qcm9wb3NlUmVzcG9uc2USMAoFQWRvcHQSEi5vYWFzLkFkb3B0UmVxdWVzdBoTLm9hYXMuQWRvcHRSZXNwb25zZRIwCgVBcHBseRISLm9hYXMuQXBwbHlSZXF1ZXN0GhMub2Fhcy5BcHBseVJlc3BvbnNlEjwKCUdldFNlcnZlZBIWLm9hYXMuR2V0U2VydmVkUmVxdWVzdBoXLm9hYXMuR2V0U2VydmVkUmVzcG9uc2USMwoGUmVzaWduEhMub2Fhcy5SZXNpZ25SZXF1ZXN0GhQub2Fhcy5SZXNpZ25SZXNwb25zZWIGcHJvdG8z");
+  fileDesc("ChBvYWFzLWFkbWluLnByb3RvEgRvYWFzIhIKEEdldFN0YXR1c1JlcXVlc3QizwcKDE1lbWJlclN0YXR1cxISCgpjb2xsZWN0aW9uGAEgASgJEg8KB29yZGluYWwYAiABKA0SJQoLc3RvcmVfc3RhdGUYAyABKA4yEC5vYWFzLlN0b3JlU3RhdGUSFQoNc3RvcmVfbWVzc2FnZRgEIAEoCRITCgtpbmNhcm5hdGlvbhgFIAEoCRIWCg5mb3JtYXRfdmVyc2lvbhgGIAEoDRISCgpnZW5lcmF0aW9uGAcgASgEEhcKD21ldGFfZ2VuZXJhdGlvbhgIIAEoBBIhCgZzaGFyZHMYCSADKAsyES5vYWFzLlNoYXJkU3RhdHVzEhYKDmNhcGFjaXR5X2J5dGVzGAogASgEEhIKCnVzZWRfYnl0ZXMYCyABKAQSFwoPcHJvZ3JhbV92ZXJzaW9uGAwgASgJEhYKDmNvbnRlbnRfZGlnZXN0GA0gASgJEicKCWNvbW1pdHRlZBgOIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSEAoIaWRlbnRpdHkYDyABKAkSHgoEbWV0YRgQIAEoCzIQLm9hYXMuUmFmdFN0YXR1cxIQCghyZXNpZ25lZBgRIAEoCBISCgpvYmplY3RfaWRzGBIgASgJEhkKEXdhbnRlZF9vYmplY3RfaWRzGBMgASgJEhYKDmVuZm9yY2VzX3J1bGVzGBQgASgIEhYKDmNvbnZlcnRzX2Jhc2ljGBUgASgIEhgKEGNoZWNrc192YXJpYWJsZXMYRiABKAgSDwoHaXNfZ3JpZBgoIAEoCBImCgdjbGFzc2VzGCkgAygLMhUub2Fhcy5HcmlkQ2xhc3NTdGF0dXMSGQoRc2VydmVzX3JlZmVyZW5jZXMYMiABKAgSFAoMc2VydmVzX3NpdGVzGDwgASgIEg8KB2ZvdW5kZXIYPSABKAkSIAoFc2l0ZXMYPiADKAsyES5vYWFzLlNpdGVDb250YWN0EhgKEHRydXN0ZWRfY2x1c3RlcnMYPyADKAkSGAoQcmV2b2tlZF9jbHVzdGVycxhAIAMoCRITCgtjYWxsX2Zvcm1hdBhHIAEoDRI0ChNmYWlsaW5nX2Nvbm5lY3Rpb25zGEggAygLMhcub2Fhcy5GYWlsaW5nQ29ubmVjdGlvbhIVCg1jbG9ja19za2V3X21zGEkgASgSEiUKC3JlY2VudF9ydW5zGEogAygLMhAub2Fhcy5SZWNlbnRSdW5zEhQKDGRpc2tfc3RhbGxlZBhLIAEoCBIsCgpvdmVybG9hZGVkGEwgAygLMhgub2Fhcy5PdmVybG9hZGVkRnVuY3Rpb24iOgoST3ZlcmxvYWRlZEZ1bmN0aW9uEhIKCmNvbGxlY3Rpb24YASABKAkSEAoIZnVuY3Rpb24YAiABKAkijwEKClJlY2VudFJ1bnMSEgoKY29sbGVjdGlvbhgBIAEoCRIQCghmdW5jdGlvbhgCIAEoCRIQCghyZXZpc2lvbhgDIAEoCRIMCgRydW5zGAQgASgNEg4KBmZhaWxlZBgFIAEoDRIMCgRjb2RlGAYgASgJEh0KBWNyYXNoGAcgASgLMg4ub2Fhcy5SdW5DcmFzaCI3CghSdW5DcmFzaBIOCgZvYmplY3QYASABKAkSDQoFY2F1c2UYAiABKAkSDAoEbGluZRgDIAEoCSJsChFGYWlsaW5nQ29ubmVjdGlvbhImCgZ0YXJnZXQYASABKA4yFi5vYWFzLkNvbm5lY3Rpb25UYXJnZXQSDwoHYWRkcmVzcxgCIAEoCRINCgVlcnJvchgDIAEoCRIPCgdsYXN0aW5nGAQgASgIIlUKC1NpdGVDb250YWN0EgwKBHNpdGUYASABKA0SEQoJcmVhY2hhYmxlGAIgASgIEhEKCXNpbGVudF9tcxgDIAEoBBISCgpnZW5lcmF0aW9uGAQgASgEInoKD0dyaWRDbGFzc1N0YXR1cxISCgpjb2xsZWN0aW9uGAEgASgJEhAKCHBvc2l0aW9uGAIgASgNEhIKCmdlbmVyYXRpb24YAyABKAQSEgoKb2JqZWN0X2lkcxgEIAEoCRIZChF3YW50ZWRfb2JqZWN0X2lkcxgFIAEoCSKvAwoLU2hhcmRTdGF0dXMSEQoJcGFydGl0aW9uGAEgASgNEh8KBXN0YXRlGAIgASgOMhAub2Fhcy5TaGFyZFN0YXRlEg4KBmxlYWRlchgDIAEoCBIPCgdvYmplY3RzGAQgASgEEg0KBWJ5dGVzGAUgASgEEhUKDWFwcGxpZWRfaW5kZXgYBiABKAQSDwoHbWVzc2FnZRgHIAEoCRIOCgZsYWdfbXMYCCABKAQSHgoEcmFmdBgJIAEoCzIQLm9hYXMuUmFmdFN0YXR1cxIjCgVtb3ZlcxgKIAMoCzIULm9hYXMuU2xvdE1vdmVTdGF0dXMSDwoHdW5oZWFyZBgLIAMoCRIPCgdyZXRpcmVkGAwgASgIEhEKCWluaGVyaXRlZBgNIAMoCRIqCgpjb252ZXJzaW9uGA4gASgLMhYub2Fhcy5Db252ZXJzaW9uU3RhdHVzEh8KBWNhbGxzGA8gASgLMhAub2Fhcy5DYWxsSGVhbHRoEikKDXBlbmRpbmdfaW5kZXgYECABKAsyEi5vYWFzLlBlbmRpbmdJbmRleBISCgpjb2xsZWN0aW9uGCggASgJIjIKDFBlbmRpbmdJbmRleBIMCgRuYW1lGAEgASgJEhQKDGlzX21pZ3JhdGluZxgCIAEoCCKhAQoKQ2FsbEhlYWx0aBIPCgdmYWlsaW5nGAEgASgNEhQKDGRlYWRfbGV0dGVycxgCIAEoDRIYChBleGFtcGxlX2Z1bmN0aW9uGAMgASgJEhQKDGV4YW1wbGVfY29kZRgEIAEoCRISCgptaXNtYXRjaGVzGAUgASgNEhgKEGV4YW1wbGVfbWlzbWF0Y2gYBiABKAkSDgoGcGF1c2VkGAcgASgNIkkKEENvbnZlcnNpb25TdGF0dXMSJAoFc3RhdGUYASABKA4yFS5vYWFzLkNvbnZlcnNpb25TdGF0ZRIPCgdtZXNzYWdlGAIgASgJIkYKDlNsb3RNb3ZlU3RhdHVzEgoKAmlkGAEgASgEEigKCHByb2dyZXNzGAIgASgOMhYub2Fhcy5TbG90TW92ZVByb2dyZXNzItcBCgpSYWZ0U3RhdHVzEhwKBHJvbGUYASABKA4yDi5vYWFzLlJhZnRSb2xlEgwKBHRlcm0YAiABKAQSDgoGbGVhZGVyGAMgASgJEg4KBnZvdGVycxgEIAMoCRIQCghsZWFybmVycxgFIAMoCRIQCghvdXRnb2luZxgGIAMoCRIUCgxjb21taXRfaW5kZXgYByABKAQSJwoHbWVtYmVycxgIIAMoCzIWLm9hYXMuUmFmdE1lbWJlclN0YXR1cxIaChJyZWFjaGVkX2dlbmVyYXRpb24YCSABKAQicQoQUmFmdE1lbWJlclN0YXR1cxITCgtpbmNhcm5hdGlvbhgBIAEoCRITCgtsYWdfZW50cmllcxgCIAEoBBIOCgZhY3RpdmUYAyABKAgSEQoJY2F1Z2h0X3VwGAQgASgIEhAKCHNuYXBzaG90GAUgASgIIkYKDUZvcm1hdFJlcXVlc3QSEgoKY29sbGVjdGlvbhgBIAEoCRIPCgdvcmRpbmFsGAIgASgNEhAKCGlkZW50aXR5GAMgASgJIiUKDkZvcm1hdFJlc3BvbnNlEhMKC2luY2FybmF0aW9uGAEgASgJIqsFCg5Db2xsZWN0aW9uU3BlYxISCgpjb2xsZWN0aW9uGAEgASgJEg8KB3BhY2thZ2UYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIUCgxwYXJ0aXRpb25pbmcYBCABKAkSFAoMaGFzaF92ZXJzaW9uGAUgASgNEicKB21lbWJlcnMYBiADKAsyFi5vYWFzLkNvbGxlY3Rpb25NZW1iZXISLQoKcGFydGl0aW9ucxgHIAMoCzIZLm9hYXMuUGFydGl0aW9uQXNzaWdubWVudBIjCgVzbG90cxgIIAMoCzIULm9hYXMuU2xvdEFzc2lnbm1lbnQSKwoJZnVuY3Rpb25zGAkgAygLMhgub2Fhcy5Db2xsZWN0aW9uRnVuY3Rpb24SMgoHb3B0aW9ucxgKIAMoCzIhLm9hYXMuQ29sbGVjdGlvblNwZWMuT3B0aW9uc0VudHJ5EhIKCnNoYXJkX3R5cGUYCyABKAkSEgoKcGVyc2lzdGVudBgMIAEoCBIQCghkaXNhYmxlZBgNIAEoCBIbChNyZXNvbHZlZF9jbGFzc19qc29uGA4gASgJEhMKC21ldGFfdm90ZXJzGA8gAygEEh0KBW1vdmVzGBAgAygLMg4ub2Fhcy5TbG90TW92ZRISCgpvYmplY3RfaWRzGBEgASgJEhgKBGdyaWQYKCABKAsyCi5vYWFzLkdyaWQSDwoHcmVzdGluZxgpIAEoCBIjCgVzaXRlcxg8IAMoCzIULm9hYXMuQ29sbGVjdGlvblNpdGUSEQoJbmV4dF9zaXRlGD0gASgNEg8KB2ZvdW5kZXIYPiABKAkSEwoLY2FsbF9mb3JtYXQYRyABKA0aLgoMT3B0aW9uc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiqwEKDkNvbGxlY3Rpb25TaXRlEg4KBm51bWJlchgBIAEoDRITCgtlbnZpcm9ubWVudBgCIAEoCRIPCgdjbHVzdGVyGAMgASgJEhEKCW5hbWVzcGFjZRgEIAEoCRIMCgRuYW1lGAUgASgJEisKCWZ1bmN0aW9ucxgGIAMoCzIYLm9hYXMuQ29sbGVjdGlvbkZ1bmN0aW9uEhUKDXplbm9oX3JvdXRlcnMYFCADKAkiPwoER3JpZBIgCgdjbGFzc2VzGAEgAygLMg8ub2Fhcy5HcmlkQ2xhc3MSFQoNbmV4dF9wb3NpdGlvbhgCIAEoDSK3AQoJR3JpZENsYXNzEhAKCHBvc2l0aW9uGAEgASgNEiIKBHNwZWMYAiABKAsyFC5vYWFzLkNvbGxlY3Rpb25TcGVjEhUKDXdpdGhvdXRfemVub2gYAyABKAgSDQoFb3duZXIYBCABKAkSGgoSZGVsZXRlZF93aXRoX293bmVyGAUgASgIEhcKD3dhbnRlZF9yZXBsaWNhcxgGIAEoDRIZChF3YW50ZWRfc2hhcmRfdHlwZRgHIAEoCSJzCghTbG90TW92ZRIKCgJpZBgBIAEoBBIMCgRmcm9tGAIgASgNEgoKAnRvGAMgASgNEh0KBXNsb3RzGAQgAygLMg4ub2Fhcy5TbG90U3BhbhIiCgVzdGF0ZRgFIAEoDjITLm9hYXMuU2xvdE1vdmVTdGF0ZSInCghTbG90U3BhbhINCgVmaXJzdBgBIAEoDRIMCgRsYXN0GAIgASgNIoEBChBDb2xsZWN0aW9uTWVtYmVyEgoKAmlkGAEgASgEEhMKC2Vudmlyb25tZW50GAIgASgJEg8KB29yZGluYWwYAyABKA0SEwoLaW5jYXJuYXRpb24YBCABKAkSFAoMbGlua19hZGRyZXNzGAUgASgJEhAKCGRhdGFfdXJsGAYgASgJIvUBChNQYXJ0aXRpb25Bc3NpZ25tZW50EhEKCXBhcnRpdGlvbhgBIAEoDRIPCgdtZW1iZXJzGAIgAygEEg8KB2ZvdW5kZWQYAyABKAQSEAoIZm91bmRlcnMYBCADKAkSEQoJdW5zbG90dGVkGAUgASgIEhAKCHJldGlyaW5nGAYgAygEEg8KB3JldGlyZWQYByADKAkSMwoFc2luY2UYCCADKAsyJC5vYWFzLlBhcnRpdGlvbkFzc2lnbm1lbnQuU2luY2VFbnRyeRosCgpTaW5jZUVudHJ5EgsKA2tleRgBIAEoBBINCgV2YWx1ZRgCIAEoBDoCOAEiQAoOU2xvdEFzc2lnbm1lbnQSDQoFZmlyc3QYASABKA0SDAoEbGFzdBgCIAEoDRIRCglwYXJ0aXRpb24YAyABKA0iuQUKEkNvbGxlY3Rpb25GdW5jdGlvbhIMCgRuYW1lGAEgASgJEgsKA3VybBgCIAEoCRIRCglzdGF0ZWxlc3MYAyABKAgSDwoHc3RhbmRieRgEIAEoCBIUCgxhY3RpdmVfZ3JvdXAYBSADKAQSEAoIZGlzYWJsZWQYBiABKAgSDgoGYWNjZXNzGAcgASgJEhIKCnRpbWVvdXRfbXMYCCABKA0SEQoJaW1tdXRhYmxlGAkgASgIEhMKC2NvbmN1cnJlbmN5GAogASgJEhoKEnJlc3VsdF90dGxfc2Vjb25kcxgLIAEoDRI/CgxkZWZhdWx0X2FyZ3MYDCADKAsyKS5vYWFzLkNvbGxlY3Rpb25GdW5jdGlvbi5EZWZhdWx0QXJnc0VudHJ5EhcKD21heF9jb25jdXJyZW5jeRgNIAEoDRIVCg1kZWZhdWx0X3JvdXRlGA4gASgIEhEKCWNvbmRpdGlvbhgPIAEoCRIQCghwcm90b2NvbBgQIAEoCRINCgVtYWNybxgRIAEoCRIPCgdidWlsdGluGBIgASgJEhcKD3dha2VfdGltZW91dF9tcxgTIAEoDRIQCghleHRlcm5hbBgUIAEoCBIPCgdkdXJhYmxlGBUgASgIEhQKDG91dHB1dF9jbGFzcxgyIAEoCRIaChJyZXF1aXJlZF92YXJpYWJsZXMYRiADKAkSDAoEaG9sZBhHIAEoCBIQCghhdHRlbXB0cxhIIAEoDRIOCgZtZXRob2QYSSABKAgSEAoId29ya2Zsb3cYSiABKAgSFQoNY29kZV9yZXZpc2lvbhhLIAEoCRIMCgRodHRwGEwgAygJEhUKDWludGVycnVwdGlibGUYTSABKAgaMgoQRGVmYXVsdEFyZ3NFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIlMKDlByb3Bvc2VSZXF1ZXN0EhsKE2V4cGVjdGVkX2dlbmVyYXRpb24YASABKAQSJAoGd2FudGVkGAIgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIlCg9Qcm9wb3NlUmVzcG9uc2USEgoKZ2VuZXJhdGlvbhgBIAEoBCJHCgxBcHBseVJlcXVlc3QSIgoEc3BlYxgBIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSEwoLdm90ZXJzX2xvc3QYAiABKAgiIwoNQXBwbHlSZXNwb25zZRISCgpnZW5lcmF0aW9uGAEgASgEIjIKDEFkb3B0UmVxdWVzdBIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIjCg1BZG9wdFJlc3BvbnNlEhIKCmdlbmVyYXRpb24YASABKAQiEgoQR2V0U2VydmVkUmVxdWVzdCI3ChFHZXRTZXJ2ZWRSZXNwb25zZRIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIgCg1SZXNpZ25SZXF1ZXN0Eg8KB3NlY29uZHMYASABKA0iEAoOUmVzaWduUmVzcG9uc2UqiQEKClN0b3JlU3RhdGUSGwoXU1RPUkVfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFTVE9SRV9TVEFURV9FTVBUWRABEhUKEVNUT1JFX1NUQVRFX1JFQURZEAISFwoTU1RPUkVfU1RBVEVfRk9SRUlHThADEhcKE1NUT1JFX1NUQVRFX1JFRlVTRUQQBCqUAQoQQ29ubmVjdGlvblRhcmdldBIhCh1DT05ORUNUSU9OX1RBUkdFVF9VTlNQRUNJRklFRBAAEh4KGkNPTk5FQ1RJT05fVEFSR0VUX0RBVEFfUE9EEAESHQoZQ09OTkVDVElPTl9UQVJHRVRfR0FURVdBWRACEh4KGkNPTk5FQ1RJT05fVEFSR0VUX0ZVTkNUSU9OEAMqkAEKClNoYXJkU3RhdGUSGwoXU0hBUkRfU1RBVEVfVU5TUEVDSUZJRUQQABIYChRTSEFSRF9TVEFURV9TVEFSVElORxABEhUKEVNIQVJEX1NUQVRFX1JFQURZEAISFgoSU0hBUkRfU1RBVEVfRkFJTEVEEAMSHAoYU0hBUkRfU1RBVEVfU1RPUkFHRV9GVUxMEAQqjQEKD0NvbnZlcnNpb25TdGF0ZRIgChxDT05WRVJTSU9OX1NUQVRFX1VOU1BFQ0lGSUVEEAASHQoZQ09OVkVSU0lPTl9TVEFURV9DSEVDS0lORxABEhsKF0NPTlZFUlNJT05fU1RBVEVfUEFVU0VEEAISHAoYQ09OVkVSU0lPTl9TVEFURV9CTE9DS0VEEAMq2AEKEFNsb3RNb3ZlUHJvZ3Jlc3MSIgoeU0xPVF9NT1ZFX1BST0dSRVNTX1VOU1BFQ0lGSUVEEAASHgoaU0xPVF9NT1ZFX1BST0dSRVNTX0NPUFlJTkcQARIdChlTTE9UX01PVkVfUFJPR1JFU1NfQ09QSUVEEAISHwobU0xPVF9NT1ZFX1BST0dSRVNTX0NVVF9PVkVSEAMSIAocU0xPVF9NT1ZFX1BST0dSRVNTX0FDVElWQVRFRBAEEh4KGlNMT1RfTU9WRV9QUk9HUkVTU19DTEVBTkVEEAUqagoIUmFmdFJvbGUSGQoVUkFGVF9ST0xFX1VOU1BFQ0lGSUVEEAASFgoSUkFGVF9ST0xFX0ZPTExPV0VSEAESFAoQUkFGVF9ST0xFX0xFQURFUhACEhUKEVJBRlRfUk9MRV9MRUFSTkVSEAMqigEKDVNsb3RNb3ZlU3RhdGUSHwobU0xPVF9NT1ZFX1NUQVRFX1VOU1BFQ0lGSUVEEAASGwoXU0xPVF9NT1ZFX1NUQVRFX0NPUFlJTkcQARIcChhTTE9UX01PVkVfU1RBVEVfQ1VUX09WRVIQAhIdChlTTE9UX01PVkVfU1RBVEVfQUNUSVZBVEVEEAMyxQMKCU9kZ21BZG1pbhI3CglHZXRTdGF0dXMSFi5vYWFzLkdldFN0YXR1c1JlcXVlc3QaEi5vYWFzLk1lbWJlclN0YXR1cxI7CgtXYXRjaFN0YXR1cxIWLm9hYXMuR2V0U3RhdHVzUmVxdWVzdBoSLm9hYXMuTWVtYmVyU3RhdHVzMAESMwoGRm9ybWF0EhMub2Fhcy5Gb3JtYXRSZXF1ZXN0GhQub2Fhcy5Gb3JtYXRSZXNwb25zZRI2CgdQcm9wb3NlEhQub2Fhcy5Qcm9wb3NlUmVxdWVzdBoVLm9hYXMuUHJvcG9zZVJlc3BvbnNlEjAKBUFkb3B0EhIub2Fhcy5BZG9wdFJlcXVlc3QaEy5vYWFzLkFkb3B0UmVzcG9uc2USMAoFQXBwbHkSEi5vYWFzLkFwcGx5UmVxdWVzdBoTLm9hYXMuQXBwbHlSZXNwb25zZRI8CglHZXRTZXJ2ZWQSFi5vYWFzLkdldFNlcnZlZFJlcXVlc3QaFy5vYWFzLkdldFNlcnZlZFJlc3BvbnNlEjMKBlJlc2lnbhITLm9hYXMuUmVzaWduUmVxdWVzdBoULm9hYXMuUmVzaWduUmVzcG9uc2ViBnByb3RvMw");
 
 /**
  * @generated from message oaas.GetStatusRequest
@@ -260,6 +260,13 @@ export type MemberStatus = Message<"oaas.MemberStatus"> & {
    * @generated from field: bool disk_stalled = 75;
    */
   diskStalled: boolean;
+
+  /**
+   * Empty from releases that do not count shed calls.
+   *
+   * @generated from field: repeated oaas.OverloadedFunction overloaded = 76;
+   */
+  overloaded: OverloadedFunction[];
 };
 
 /**
@@ -268,6 +275,30 @@ export type MemberStatus = Message<"oaas.MemberStatus"> & {
  */
 export const MemberStatusSchema: GenMessage<MemberStatus> = /*@__PURE__*/
   messageDesc(file_oaas_admin, 1);
+
+/**
+ * A function whose calls have lately been given up before they ran.
+ *
+ * @generated from message oaas.OverloadedFunction
+ */
+export type OverloadedFunction = Message<"oaas.OverloadedFunction"> & {
+  /**
+   * @generated from field: string collection = 1;
+   */
+  collection: string;
+
+  /**
+   * @generated from field: string function = 2;
+   */
+  function: string;
+};
+
+/**
+ * Describes the message oaas.OverloadedFunction.
+ * Use `create(OverloadedFunctionSchema)` to create a new message.
+ */
+export const OverloadedFunctionSchema: GenMessage<OverloadedFunction> = /*@__PURE__*/
+  messageDesc(file_oaas_admin, 2);
 
 /**
  * The calls of one version of a function that a member has made in the last five minutes.
@@ -324,7 +355,7 @@ export type RecentRuns = Message<"oaas.RecentRuns"> & {
  * Use `create(RecentRunsSchema)` to create a new message.
  */
 export const RecentRunsSchema: GenMessage<RecentRuns> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 2);
+  messageDesc(file_oaas_admin, 3);
 
 /**
  * @generated from message oaas.RunCrash
@@ -355,7 +386,7 @@ export type RunCrash = Message<"oaas.RunCrash"> & {
  * Use `create(RunCrashSchema)` to create a new message.
  */
 export const RunCrashSchema: GenMessage<RunCrash> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 3);
+  messageDesc(file_oaas_admin, 4);
 
 /**
  * An address that has never accepted a connection from this member, or whose failure is lasting.
@@ -396,7 +427,7 @@ export type FailingConnection = Message<"oaas.FailingConnection"> & {
  * Use `create(FailingConnectionSchema)` to create a new message.
  */
 export const FailingConnectionSchema: GenMessage<FailingConnection> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 4);
+  messageDesc(file_oaas_admin, 5);
 
 /**
  * Another site as one member sees it. The member asks that site's members about once a second.
@@ -438,7 +469,7 @@ export type SiteContact = Message<"oaas.SiteContact"> & {
  * Use `create(SiteContactSchema)` to create a new message.
  */
 export const SiteContactSchema: GenMessage<SiteContact> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 5);
+  messageDesc(file_oaas_admin, 6);
 
 /**
  * The fields of MemberStatus that differ between the classes of a grid.
@@ -477,7 +508,7 @@ export type GridClassStatus = Message<"oaas.GridClassStatus"> & {
  * Use `create(GridClassStatusSchema)` to create a new message.
  */
 export const GridClassStatusSchema: GenMessage<GridClassStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 6);
+  messageDesc(file_oaas_admin, 7);
 
 /**
  * @generated from message oaas.ShardStatus
@@ -604,7 +635,7 @@ export type ShardStatus = Message<"oaas.ShardStatus"> & {
  * Use `create(ShardStatusSchema)` to create a new message.
  */
 export const ShardStatusSchema: GenMessage<ShardStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 7);
+  messageDesc(file_oaas_admin, 8);
 
 /**
  * @generated from message oaas.PendingIndex
@@ -628,7 +659,7 @@ export type PendingIndex = Message<"oaas.PendingIndex"> & {
  * Use `create(PendingIndexSchema)` to create a new message.
  */
 export const PendingIndexSchema: GenMessage<PendingIndex> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 8);
+  messageDesc(file_oaas_admin, 9);
 
 /**
  * The stored calls of a partition that need attention.
@@ -685,7 +716,7 @@ export type CallHealth = Message<"oaas.CallHealth"> & {
  * Use `create(CallHealthSchema)` to create a new message.
  */
 export const CallHealthSchema: GenMessage<CallHealth> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 9);
+  messageDesc(file_oaas_admin, 10);
 
 /**
  * @generated from message oaas.ConversionStatus
@@ -709,7 +740,7 @@ export type ConversionStatus = Message<"oaas.ConversionStatus"> & {
  * Use `create(ConversionStatusSchema)` to create a new message.
  */
 export const ConversionStatusSchema: GenMessage<ConversionStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 10);
+  messageDesc(file_oaas_admin, 11);
 
 /**
  * @generated from message oaas.SlotMoveStatus
@@ -733,7 +764,7 @@ export type SlotMoveStatus = Message<"oaas.SlotMoveStatus"> & {
  * Use `create(SlotMoveStatusSchema)` to create a new message.
  */
 export const SlotMoveStatusSchema: GenMessage<SlotMoveStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 11);
+  messageDesc(file_oaas_admin, 12);
 
 /**
  * One replica of a Raft group as it knows itself. Members are named by their incarnation.
@@ -802,7 +833,7 @@ export type RaftStatus = Message<"oaas.RaftStatus"> & {
  * Use `create(RaftStatusSchema)` to create a new message.
  */
 export const RaftStatusSchema: GenMessage<RaftStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 12);
+  messageDesc(file_oaas_admin, 13);
 
 /**
  * A member as its group's leader sees it.
@@ -849,7 +880,7 @@ export type RaftMemberStatus = Message<"oaas.RaftMemberStatus"> & {
  * Use `create(RaftMemberStatusSchema)` to create a new message.
  */
 export const RaftMemberStatusSchema: GenMessage<RaftMemberStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 13);
+  messageDesc(file_oaas_admin, 14);
 
 /**
  * @generated from message oaas.FormatRequest
@@ -878,7 +909,7 @@ export type FormatRequest = Message<"oaas.FormatRequest"> & {
  * Use `create(FormatRequestSchema)` to create a new message.
  */
 export const FormatRequestSchema: GenMessage<FormatRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 14);
+  messageDesc(file_oaas_admin, 15);
 
 /**
  * @generated from message oaas.FormatResponse
@@ -895,7 +926,7 @@ export type FormatResponse = Message<"oaas.FormatResponse"> & {
  * Use `create(FormatResponseSchema)` to create a new message.
  */
 export const FormatResponseSchema: GenMessage<FormatResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 15);
+  messageDesc(file_oaas_admin, 16);
 
 /**
  * The content of a generation: everything that a member needs to serve.
@@ -1056,7 +1087,7 @@ export type CollectionSpec = Message<"oaas.CollectionSpec"> & {
  * Use `create(CollectionSpecSchema)` to create a new message.
  */
 export const CollectionSpecSchema: GenMessage<CollectionSpec> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 16);
+  messageDesc(file_oaas_admin, 17);
 
 /**
  * One environment of a collection. Its members have the ordinals from 256 x number on.
@@ -1116,7 +1147,7 @@ export type CollectionSite = Message<"oaas.CollectionSite"> & {
  * Use `create(CollectionSiteSchema)` to create a new message.
  */
 export const CollectionSiteSchema: GenMessage<CollectionSite> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 17);
+  messageDesc(file_oaas_admin, 18);
 
 /**
  * The classes that share the members of one generation.
@@ -1145,7 +1176,7 @@ export type Grid = Message<"oaas.Grid"> & {
  * Use `create(GridSchema)` to create a new message.
  */
 export const GridSchema: GenMessage<Grid> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 18);
+  messageDesc(file_oaas_admin, 19);
 
 /**
  * @generated from message oaas.GridClass
@@ -1201,7 +1232,7 @@ export type GridClass = Message<"oaas.GridClass"> & {
  * Use `create(GridClassSchema)` to create a new message.
  */
 export const GridClassSchema: GenMessage<GridClass> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 19);
+  messageDesc(file_oaas_admin, 20);
 
 /**
  * Slots that go from one partition to another, with everything that is in them.
@@ -1244,7 +1275,7 @@ export type SlotMove = Message<"oaas.SlotMove"> & {
  * Use `create(SlotMoveSchema)` to create a new message.
  */
 export const SlotMoveSchema: GenMessage<SlotMove> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 20);
+  messageDesc(file_oaas_admin, 21);
 
 /**
  * Slots first..last, both included.
@@ -1268,7 +1299,7 @@ export type SlotSpan = Message<"oaas.SlotSpan"> & {
  * Use `create(SlotSpanSchema)` to create a new message.
  */
 export const SlotSpanSchema: GenMessage<SlotSpan> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 21);
+  messageDesc(file_oaas_admin, 22);
 
 /**
  * Everybody who holds a replica, shall hold one, or is to be reached until it holds none any more.
@@ -1316,7 +1347,7 @@ export type CollectionMember = Message<"oaas.CollectionMember"> & {
  * Use `create(CollectionMemberSchema)` to create a new message.
  */
 export const CollectionMemberSchema: GenMessage<CollectionMember> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 22);
+  messageDesc(file_oaas_admin, 23);
 
 /**
  * @generated from message oaas.PartitionAssignment
@@ -1391,7 +1422,7 @@ export type PartitionAssignment = Message<"oaas.PartitionAssignment"> & {
  * Use `create(PartitionAssignmentSchema)` to create a new message.
  */
 export const PartitionAssignmentSchema: GenMessage<PartitionAssignment> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 23);
+  messageDesc(file_oaas_admin, 24);
 
 /**
  * @generated from message oaas.SlotAssignment
@@ -1418,7 +1449,7 @@ export type SlotAssignment = Message<"oaas.SlotAssignment"> & {
  * Use `create(SlotAssignmentSchema)` to create a new message.
  */
 export const SlotAssignmentSchema: GenMessage<SlotAssignment> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 24);
+  messageDesc(file_oaas_admin, 25);
 
 /**
  * @generated from message oaas.CollectionFunction
@@ -1625,7 +1656,7 @@ export type CollectionFunction = Message<"oaas.CollectionFunction"> & {
  * Use `create(CollectionFunctionSchema)` to create a new message.
  */
 export const CollectionFunctionSchema: GenMessage<CollectionFunction> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 25);
+  messageDesc(file_oaas_admin, 26);
 
 /**
  * @generated from message oaas.ProposeRequest
@@ -1647,7 +1678,7 @@ export type ProposeRequest = Message<"oaas.ProposeRequest"> & {
  * Use `create(ProposeRequestSchema)` to create a new message.
  */
 export const ProposeRequestSchema: GenMessage<ProposeRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 26);
+  messageDesc(file_oaas_admin, 27);
 
 /**
  * @generated from message oaas.ProposeResponse
@@ -1664,7 +1695,7 @@ export type ProposeResponse = Message<"oaas.ProposeResponse"> & {
  * Use `create(ProposeResponseSchema)` to create a new message.
  */
 export const ProposeResponseSchema: GenMessage<ProposeResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 27);
+  messageDesc(file_oaas_admin, 28);
 
 /**
  * @generated from message oaas.ApplyRequest
@@ -1689,7 +1720,7 @@ export type ApplyRequest = Message<"oaas.ApplyRequest"> & {
  * Use `create(ApplyRequestSchema)` to create a new message.
  */
 export const ApplyRequestSchema: GenMessage<ApplyRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 28);
+  messageDesc(file_oaas_admin, 29);
 
 /**
  * @generated from message oaas.ApplyResponse
@@ -1706,7 +1737,7 @@ export type ApplyResponse = Message<"oaas.ApplyResponse"> & {
  * Use `create(ApplyResponseSchema)` to create a new message.
  */
 export const ApplyResponseSchema: GenMessage<ApplyResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 29);
+  messageDesc(file_oaas_admin, 30);
 
 /**
  * @generated from message oaas.AdoptRequest
@@ -1723,7 +1754,7 @@ export type AdoptRequest = Message<"oaas.AdoptRequest"> & {
  * Use `create(AdoptRequestSchema)` to create a new message.
  */
 export const AdoptRequestSchema: GenMessage<AdoptRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 30);
+  messageDesc(file_oaas_admin, 31);
 
 /**
  * @generated from message oaas.AdoptResponse
@@ -1740,7 +1771,7 @@ export type AdoptResponse = Message<"oaas.AdoptResponse"> & {
  * Use `create(AdoptResponseSchema)` to create a new message.
  */
 export const AdoptResponseSchema: GenMessage<AdoptResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 31);
+  messageDesc(file_oaas_admin, 32);
 
 /**
  * @generated from message oaas.GetServedRequest
@@ -1753,7 +1784,7 @@ export type GetServedRequest = Message<"oaas.GetServedRequest"> & {
  * Use `create(GetServedRequestSchema)` to create a new message.
  */
 export const GetServedRequestSchema: GenMessage<GetServedRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 32);
+  messageDesc(file_oaas_admin, 33);
 
 /**
  * @generated from message oaas.GetServedResponse
@@ -1772,7 +1803,7 @@ export type GetServedResponse = Message<"oaas.GetServedResponse"> & {
  * Use `create(GetServedResponseSchema)` to create a new message.
  */
 export const GetServedResponseSchema: GenMessage<GetServedResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 33);
+  messageDesc(file_oaas_admin, 34);
 
 /**
  * @generated from message oaas.ResignRequest
@@ -1791,7 +1822,7 @@ export type ResignRequest = Message<"oaas.ResignRequest"> & {
  * Use `create(ResignRequestSchema)` to create a new message.
  */
 export const ResignRequestSchema: GenMessage<ResignRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 34);
+  messageDesc(file_oaas_admin, 35);
 
 /**
  * @generated from message oaas.ResignResponse
@@ -1804,7 +1835,7 @@ export type ResignResponse = Message<"oaas.ResignResponse"> & {
  * Use `create(ResignResponseSchema)` to create a new message.
  */
 export const ResignResponseSchema: GenMessage<ResignResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 35);
+  messageDesc(file_oaas_admin, 36);
 
 /**
  * @generated from enum oaas.StoreState

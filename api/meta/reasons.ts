@@ -52,6 +52,7 @@ export const REASONS = {
   Crashing: "Crashing",
   Retrying: "Retrying",
   DeadLetters: "DeadLetters",
+  Overloaded: "Overloaded",
   CallsFailing: "CallsFailing",
   CallsPaused: "CallsPaused",
   // Reasons about failing workloads, as the kubelet and the Kubernetes controllers report them.

@@ -13,6 +13,7 @@ const URGENCY: readonly string[] = [
   REASONS.CallsPaused,
   REASONS.Retrying,
   REASONS.DeadLetters,
+  REASONS.Overloaded,
   REASONS.Unreachable,
 ];
 

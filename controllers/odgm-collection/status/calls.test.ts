@@ -47,6 +47,18 @@ it("adds up the members, and prefers a failing call as the example", () => {
   ]);
 });
 
+it("reports an overload of its own class while it lasts, after other failures", () => {
+  const shedding = (collection: string): MemberSeen => ({
+    kind: "known",
+    status: create(MemberStatusSchema, { overloaded: [{ collection, function: "pay" }] }),
+  });
+  const overloaded = judge([shedding("shop.Order")]);
+  expect(overloaded).toMatchObject([{ status: "True", reason: "Overloaded" }]);
+  expect(overloaded[0]?.message).toContain("calls of shop.Order, such as pay, wait");
+  expect(judge([shedding("shop.Cart")], overloaded)).toEqual([]);
+  expect(judge([shedding("shop.Order"), member(1, 0)])).toEqual(retrying);
+});
+
 it("puts the line that a waiting workflow needs before other failures", () => {
   const shards = [{ calls: { mismatches: 2, exampleMismatch: "write a marker" } }];
   const checked: MemberSeen = { kind: "known", status: create(MemberStatusSchema, { shards }) };

@@ -10,9 +10,9 @@ import type { Observed } from "../plan/observed.ts";
 const EXAMPLE_LENGTH_MAX = 120;
 
 /**
- * The condition, if calls are paused or keep failing, do not fit the code, or left dead letters.
- * Unless every partition serves (`isComplete`), an earlier condition becomes Unknown instead of
- * ending. It stays as it is while a new leader has not counted yet.
+ * The condition, if calls are paused or keep failing, do not fit the code, left dead letters, or
+ * are shed. Unless every partition serves (`isComplete`), an earlier condition becomes Unknown
+ * instead of ending. It stays as it is while a new leader has not counted yet.
  */
 export function callsConditions(
   { collection, members }: Pick<Observed, "collection" | "members">,
@@ -42,6 +42,9 @@ export function callsConditions(
   const example =
     reports.find(({ failing }) => failing > 0) ?? reports.find((one) => one.deadLetters > 0);
   if (example === undefined) {
+    const overload = overloadOf(members, cls);
+    if (overload !== undefined)
+      return [{ type, status: "True", reason: REASONS.Overloaded, message: overload }];
     const earlier = failingCallsOf(collection);
     if (earlier === undefined) return [];
     if (isComplete) {
@@ -60,6 +63,16 @@ export function callsConditions(
   const source = collection.spec.shardType === "Mst" ? "the logs of its data pods" : `"${command}"`;
   const message = `${cls} has ${countsOf(reports)}, such as ${call}: see ${source}`;
   return [{ type, status: "True", reason, message }];
+}
+
+function overloadOf(members: Observed["members"], cls: string): string | undefined {
+  const [name] = [...members.values()]
+    .flatMap((member) => (member.kind === "known" ? member.status.overloaded : []))
+    .flatMap((one) => (one.collection === cls ? one.function : []))
+    .sort();
+  if (name === undefined) return undefined;
+  const example = name.slice(0, EXAMPLE_LENGTH_MAX);
+  return `calls of ${cls}, such as ${example}, wait for a pod or an object until they are given up`;
 }
 
 function countsOf(reports: readonly CallHealth[]): string {

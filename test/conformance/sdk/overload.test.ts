@@ -5,6 +5,7 @@ import { stop } from "esbuild";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { eventually } from "../odgm/support/durable-function.ts";
+import { options } from "../odgm/support/members.ts";
 import { clearAll } from "../odgm/support/odgm-process.ts";
 import { CounterBed } from "./counter-bed.ts";
 
@@ -87,6 +88,8 @@ it("does not work off the calls whose callers have left, and runs each retry onc
   await bed.logs("worked on after");
   expect(worked()).toBeLessThan(100);
   expect(await shed("fill")).toBeGreaterThan(0);
+  const { overloaded } = await bed.members.grid.pod(0).admin.getStatus({}, options);
+  expect(overloaded.map((one) => one.function)).toEqual(["fill"]);
   expect(await callAll()).toEqual(objects.map(() => "1"));
   expect(
     bed.members.grid

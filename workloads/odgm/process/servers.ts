@@ -78,6 +78,7 @@ export async function startServers(
             version,
             census: context.calls.census,
             runs: context.metrics.runs,
+            shed: context.metrics.shed,
             connections,
           }),
         )

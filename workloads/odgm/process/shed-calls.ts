@@ -4,6 +4,15 @@ import type { Clock, Logger } from "#api/base/index.ts";
 
 /** An overload has ended when no call of the function was shed for this long. */
 const QUIET_MS = 60_000;
+/** Status reports an overload from this many calls on, because a few callers may be impatient. */
+const REPORTED_CALLS = 10;
+
+interface Overload {
+  readonly collection: string;
+  readonly function: string;
+  calls: number;
+  endsAtMs: number;
+}
 
 /**
  * Counts the calls that have left a queue without running: their callers gave up, their time ran
@@ -12,8 +21,8 @@ const QUIET_MS = 60_000;
 export class ShedCalls {
   readonly #counter: Counter;
   readonly #clock: Pick<Clock, "monotonicMs">;
-  /** When each function last shed a call. */
-  readonly #shedAtMs = new Map<string, number>();
+  /** The latest overload of each function. */
+  readonly #overloads = new Map<string, Overload>();
 
   constructor(registry: Registry, clock: Pick<Clock, "monotonicMs">) {
     this.#clock = clock;
@@ -29,9 +38,21 @@ export class ShedCalls {
     const labels = { collection, function: fn };
     const [name, nowMs] = [`${collection}/${fn}`, this.#clock.monotonicMs()];
     this.#counter.inc(labels);
-    if (nowMs - (this.#shedAtMs.get(name) ?? -Infinity) >= QUIET_MS) {
+    let overload = this.#overloads.get(name);
+    if (overload === undefined || overload.endsAtMs <= nowMs) {
+      overload = { collection, function: fn, calls: 0, endsAtMs: 0 };
+      this.#overloads.set(name, overload);
       log.warn("a function is overloaded: calls are given up before they run", labels);
     }
-    this.#shedAtMs.set(name, nowMs);
+    overload.calls += 1;
+    overload.endsAtMs = nowMs + QUIET_MS;
+  }
+
+  /** The functions that are overloaded now. */
+  overloaded(): Pick<Overload, "collection" | "function">[] {
+    const nowMs = this.#clock.monotonicMs();
+    return [...this.#overloads.values()]
+      .filter(({ calls, endsAtMs }) => calls >= REPORTED_CALLS && endsAtMs > nowMs)
+      .map(({ collection, function: fn }) => ({ collection, function: fn }));
   }
 }

@@ -47,6 +47,7 @@ interface Program {
   readonly version: string;
   readonly census: Pick<CallCensus, "healthOf" | "pendingIndexOf">;
   readonly runs: Pick<FunctionRuns, "recent">;
+  readonly shed: { overloaded(): { collection: string; function: string }[] };
   /** The connection checks, which are absent outside Kubernetes. */
   readonly connections?: Pick<ConnectionChecks, "failing"> | undefined;
 }
@@ -150,6 +151,7 @@ export function statusOf(member: Member, program: Program): MemberStatus {
     checksVariables: true,
     failingConnections: [...(connections?.failing ?? [])],
     recentRuns: recentRunsOf(program),
+    overloaded: program.shed.overloaded(),
     ...sitesOf(member),
     ...(member.committed === undefined ? {} : { committed: member.committed }),
     ...(member.metaStatus === undefined ? {} : { meta: member.metaStatus }),
@@ -278,7 +280,7 @@ function fingerprint(status: MemberStatus): string {
     [status.storeState, status.storeMessage, `${generation}/${metaGeneration}`, resigned],
     [status, ...status.classes].map(({ wantedObjectIds }) => wantedObjectIds),
     groupFingerprint(meta),
-    [Math.sign(Number(status.clockSkewMs)), status.diskStalled],
+    [Math.sign(Number(status.clockSkewMs)), status.diskStalled, status.overloaded],
     status.sites.map(({ site, reachable, generation: theirs }) => `${site}:${reachable}:${theirs}`),
     [status.trustedClusters, status.revokedClusters, status.failingConnections],
     shards.map(({ partition, state, leader, unheard, retired, inherited, raft, moves }) => [
