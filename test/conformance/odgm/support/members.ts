@@ -5,6 +5,7 @@ import { create, type MessageInitShape } from "@bufbuild/protobuf";
 
 import { CollectionSpecSchema, OdgmAdmin, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
+import { freePort } from "#test/support/free-ports.ts";
 import { evenSlots } from "#workloads/core/grid/slots/index.ts";
 import type { GrpcClient, TlsFolder } from "#workloads/platform/index.ts";
 import { createGrpcClient, openTlsFolder, silentLogger } from "#workloads/platform/index.ts";
@@ -107,9 +108,13 @@ export class Grid {
   async start(ordinal: number, args: readonly string[] = [], folder?: string): Promise<MemberPod> {
     const known = this.pods.find((pod) => pod.ordinal === ordinal);
     const dataDir = known?.dataDir ?? folder ?? scratch();
+    // Tests restart a member on its ports. Another socket could take an ephemeral one meanwhile.
+    const listen: string[] = [];
+    for (const flag of ["--listen", "--link-listen", "--admin-listen"])
+      listen.push(flag, `127.0.0.1:${await freePort()}`);
     const odgm = await startOdgm({
       ...this.#program,
-      args: [...this.args(ordinal, dataDir), ...args],
+      args: [...this.args(ordinal, dataDir), ...listen, ...args],
     });
     const admin = await this.adminAt(odgm.at("admin"));
     if (known !== undefined) return Object.assign(known, { odgm, admin });
