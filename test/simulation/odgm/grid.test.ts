@@ -132,7 +132,7 @@ describe("replicas that merge", () => {
   });
 
   it("keep their promises while one of them leaves for good or for a while", async () => {
-    for (const seed of [35, 67]) {
+    for (const seed of [35, 67, 105, 142]) {
       const recorder = new Recorder({ keepsAll: false });
       expect([seed, await runMstGrid(seed, recorder)]).toEqual([seed, []]);
       expect(recorder.faults["evacuated"]).toBe(1);
