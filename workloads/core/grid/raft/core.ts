@@ -91,8 +91,8 @@ export class GroupCore {
   // The state of a candidate.
   /** Whether this replica has yielded an election since it last followed a leader. */
   hasYielded = false;
-  /** The terms begun since a leader was last known. Raised by `reset`, and reset by a leader. */
-  leaderlessTerms = 0;
+  /** This replica's campaigns since it last knew a leader. Raised by `becomeCandidate`. */
+  campaigns = 0;
   readonly votes = new Map<MemberId, boolean>();
   /** This replica's vote for itself, which counts once the write that records it is durable. */
   selfVote: { readonly term: Term; persistId: PersistId | undefined } | undefined = undefined;
@@ -224,6 +224,7 @@ export class GroupCore {
   becomeCandidate(): void {
     this.reset(this.term + 1);
     this.role = "candidate";
+    this.campaigns += 1;
     this.vote = this.self;
     this.selfVote = { term: this.term, persistId: undefined };
   }
@@ -233,7 +234,7 @@ export class GroupCore {
     this.reset(this.term);
     this.role = "leader";
     this.lead = this.self;
-    this.leaderlessTerms = 0;
+    this.campaigns = 0;
     for (const member of membersOf(this.config)) this.addProgress(member, this.log.last + 1);
     const own = this.progress.get(this.self);
     if (own !== undefined) {
@@ -247,7 +248,6 @@ export class GroupCore {
     if (term !== this.term) {
       this.term = term;
       this.vote = undefined;
-      this.leaderlessTerms += 1;
     }
     this.lead = undefined;
     this.abortRequests();

@@ -13,11 +13,12 @@ const DOUBLINGS_MAX = 4;
 
 /**
  * The ticks after which this replica campaigns. A vote waits for the voter's disk, which may take
- * longer than the timeout, so each term that ends without a leader doubles it.
+ * longer than the timeout, so each campaign that fails doubles it. The campaigns of others do not,
+ * or a replica that cannot win would keep the one that can from ever having its turn.
  */
 export function campaignTicks(core: GroupCore): number {
-  const lostTerms = core.settings.eagerElections ? Math.max(0, core.leaderlessTerms - 1) : 0;
-  return core.electionTimeout * 2 ** Math.min(lostTerms, DOUBLINGS_MAX);
+  const failures = core.settings.eagerElections ? Math.max(0, core.campaigns - 1) : 0;
+  return core.electionTimeout * 2 ** Math.min(failures, DOUBLINGS_MAX);
 }
 
 /** True if this replica may become leader. */

@@ -13,7 +13,7 @@ export function heardLeader(core: GroupCore, leader: MemberId): void {
   core.electionElapsed = 0;
   core.sinceLeader = 0;
   core.hasYielded = false;
-  core.leaderlessTerms = 0;
+  core.campaigns = 0;
 }
 
 /** Appends the leader's entries, or rejects them with a hint at where the logs may match. */
