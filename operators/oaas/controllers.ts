@@ -51,6 +51,7 @@ import {
 import { AddressBook } from "./addresses.ts";
 import { CertificateKeeper } from "./certificates/keeper.ts";
 import { exposeRotation, rotationPort } from "./certificates/rotation.ts";
+import { addClockWitness } from "./clock-witness.ts";
 import { OperatorCollectionPort } from "./collection-port.ts";
 import { askGateway, GatewayRules } from "./gateway-rules.ts";
 import { askGatewayRuns } from "./gateway-runs.ts";
@@ -402,6 +403,7 @@ export async function start(parts: Parts): Promise<void> {
     );
   }
   keepToLiving(manager, port);
+  addClockWitness(manager, pool, log);
   const backups = manager.view([{ kind: BACKUPS }]).reader;
   exposeBackupAges(manager.registry, () => backups.list(BACKUPS));
   routes(parts, held, clusterIssuer);

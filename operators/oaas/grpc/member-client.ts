@@ -121,6 +121,12 @@ export class MemberClient {
     return await this.#call(getStatus, create(GetStatusRequestSchema));
   }
 
+  /** Tells the member the API server's time, in epoch milliseconds. */
+  async witness(serverTimeMs: number): Promise<void> {
+    const request = { serverTimeMs: BigInt(serverTimeMs) };
+    await this.#call(getStatus, create(GetStatusRequestSchema, request));
+  }
+
   /** Formats an empty store; returns its incarnation. Safe to repeat. */
   async format(request: MessageInitShape<typeof FormatRequestSchema>): Promise<string> {
     const reply = await this.#call(format, create(FormatRequestSchema, request));

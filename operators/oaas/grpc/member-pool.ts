@@ -51,6 +51,11 @@ export class MemberPool<Member extends PooledMember> {
     return [...this.#clients.values()].reduce((sum, clients) => sum + clients.size, 0);
   }
 
+  /** The open connections of all collections. */
+  get members(): readonly Member[] {
+    return [...this.#clients.values()].flatMap((all) => [...all.values()].map((one) => one.member));
+  }
+
   /** Calls `listener` whenever the status of a collection's member changes. */
   subscribe(listener: (key: CollectionKey) => void): () => void {
     this.#listeners.add(listener);

@@ -43,8 +43,8 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     id: "clock-step-votes",
     breaks: "members whose clocks step together confirm the step",
     file: CLOCK,
-    find: "if (!this.#isGuarded || this.#hasStepped) return undefined;",
-    replace: "if (!this.#isGuarded) return undefined;",
+    find: "if (this.#hasStepped) return { wallMs,",
+    replace: "if (false) return { wallMs,",
     killers: [
       testsOf("workloads/odgm/base/member-clock.test.ts")(
         "a system clock that is 86400000 ms ahead is ignored and reported when 3 of 3 step",

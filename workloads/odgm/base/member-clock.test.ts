@@ -43,6 +43,11 @@ class Members {
     }
   }
 
+  /** Tells every member the time of an API server whose clock is ahead by `errorMs`. */
+  witness(errorMs: number, members = this.clocks.length): void {
+    for (const clock of this.clocks) clock.witness(EPOCH_MS + this.atMs + errorMs, members);
+  }
+
   /** How far each member's time is ahead of the true time. */
   get aheadMs(): readonly number[] {
     return this.clocks.map((clock) => clock.nowMs() - EPOCH_MS - this.atMs - this.suspendedMs);
@@ -200,6 +205,32 @@ it.each([1, 5])("follows a laptop with %d members that wakes, but no later step"
   members.errorsMs.fill(DAY_MS);
   members.rounds(2);
   expect(members.aheadMs).toEqual(zeros);
+});
+
+describe.each([8 * HOUR_MS, -8 * HOUR_MS])("a step by %d ms", (stepMs) => {
+  it.each([
+    { count: 1, stepping: 1, server: "steps", follows: true },
+    { count: 3, stepping: 3, server: "steps", follows: true },
+    { count: 3, stepping: 2, server: "steps", follows: true },
+    { count: 5, stepping: 3, server: "steps", follows: true },
+    { count: 1, stepping: 1, server: "stays", follows: false },
+    { count: 3, stepping: 3, server: "stays", follows: false },
+    { count: 3, stepping: 1, server: "steps", follows: false },
+    { count: 2, stepping: 1, server: "steps", follows: false },
+    { count: 2, stepping: 2, unreachable: 3, server: "steps", follows: false },
+  ])("of $stepping of $count, while the API server $server: follows $follows", (row) => {
+    const { count, stepping, unreachable = 0, server, follows } = row;
+    const members = new Members(...Array<number>(count).fill(0));
+    members.rounds(2);
+    members.errorsMs.fill(stepMs, 0, stepping);
+    for (let round = 0; round < 3; round += 1) {
+      members.rounds(1);
+      members.witness(server === "steps" ? stepMs : 0, count + unreachable);
+      expect(members.aheadMs[0]).toBe(follows ? stepMs : 0);
+    }
+    expect(members.aheadMs).toEqual(members.clocks.map(() => (follows ? stepMs : 0)));
+    expect(members.skewsMs[0]).toBe(follows ? 0 : stepMs);
+  });
 });
 
 it("follows every step unless it is guarded", () => {

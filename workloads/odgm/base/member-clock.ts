@@ -10,7 +10,8 @@
 // members. It then runs on the monotonic clock, from the last good time or from the time of a
 // majority. Without a majority it prefers a time that was once confirmed, and otherwise the
 // earliest, which expires the least data. A step that no peer can judge is ignored for a while and
-// then followed gradually, because it may be a real correction.
+// then followed gradually, because it may be a real correction. A step of most members is followed
+// at once if the API server has made it too, as after the pause of a virtual machine.
 //
 // This clock always returns a time, even a guessed one. raft/clock-probes.ts decides when work may
 // use it.
@@ -40,6 +41,8 @@ export interface ClockReading {
   readonly wallMs: number;
   /** The member's time, if a majority or a confirmed peer gave it. It may overrule `wallMs`. */
   readonly confirmedMs: number | undefined;
+  /** Set if the system clock has stepped. The reading then counts only together with a witness. */
+  readonly hasStepped?: true;
 }
 
 /** The clocks of a machine. */
@@ -53,6 +56,7 @@ interface Sample {
   readonly offsetMs: number;
   readonly confirmedOffsetMs: number | undefined;
   readonly atMs: number;
+  readonly hasStepped: boolean;
 }
 
 /** A wall clock that resists a wrong system clock. It can go backwards when it is corrected. */
@@ -171,24 +175,43 @@ export class MemberClock implements Clock {
   }
 
   /**
-   * Returns the reading for peers. It is undefined after a step, so that members whose clocks step
+   * Returns the reading for peers. It is marked after a step, so that members whose clocks step
    * together do not confirm the wrong time.
    */
   reading(): ClockReading | undefined {
     this.nowMs();
-    if (!this.#isGuarded || this.#hasStepped) return undefined;
+    if (!this.#isGuarded) return undefined;
     const atMs = this.monotonicMs();
+    const wallMs = Math.floor(atMs + this.#systemOffsetMs);
+    if (this.#hasStepped) return { wallMs, confirmedMs: undefined, hasStepped: true };
     const confirmedMs = this.#isConfirmed ? Math.floor(atMs + this.#offsetMs) : undefined;
-    return { wallMs: Math.floor(atMs + this.#systemOffsetMs), confirmedMs };
+    return { wallMs, confirmedMs };
+  }
+
+  /**
+   * Takes the API server's time, and follows the system clock at once if that time and more than
+   * half of all `members` agree with it.
+   */
+  witness(serverMs: number, members: number): void {
+    this.nowMs();
+    const ownMs = this.#systemOffsetMs;
+    if (ownMs === this.#offsetMs || !agree(serverMs - this.monotonicMs(), ownMs)) return;
+    const agreeing = this.#allSamples().filter(({ offsetMs }) => agree(offsetMs, ownMs));
+    if (2 * (agreeing.length + 1) <= members) return;
+    this.#offsetMs = ownMs;
+    this.#isConfirmed = true;
+    this.#tiedSinceMs = undefined;
+    // Readings from before the step would outvote the new time.
+    this.#samples.clear();
   }
 
   /** Takes the answer that a peer gave at the monotonic time `atMs`, and corrects this clock. */
   sample(peer: string, reading: ClockReading | undefined, atMs: number): void {
     if (reading === undefined) this.#samples.delete(peer);
     else {
-      const { wallMs, confirmedMs } = reading;
+      const { wallMs, confirmedMs, hasStepped = false } = reading;
       const confirmedOffsetMs = confirmedMs === undefined ? undefined : confirmedMs - atMs;
-      this.#samples.set(peer, { offsetMs: wallMs - atMs, confirmedOffsetMs, atMs });
+      this.#samples.set(peer, { offsetMs: wallMs - atMs, confirmedOffsetMs, atMs, hasStepped });
     }
     this.nowMs();
     this.#isUndecided = false;
@@ -222,6 +245,11 @@ export class MemberClock implements Clock {
   }
 
   #freshSamples(): readonly Sample[] {
+    return this.#allSamples().filter(({ hasStepped }) => !hasStepped);
+  }
+
+  /** The recent readings, also those of clocks that have stepped. */
+  #allSamples(): readonly Sample[] {
     const nowMs = this.monotonicMs();
     for (const [peer, { atMs }] of this.#samples) {
       if (nowMs - atMs >= SAMPLE_AGE_MS || atMs < this.#wokeAtMs) this.#samples.delete(peer);

@@ -269,7 +269,9 @@ export class Member {
   }
 
   /** The host of its Raft groups; undefined before the store is open. */
-  get groups(): Pick<GroupHost, "departure" | "isStalled" | "needsRestart" | "stats"> | undefined {
+  get groups():
+    | Pick<GroupHost, "clockProbes" | "departure" | "isStalled" | "needsRestart" | "stats">
+    | undefined {
     return this.#open?.host.groups;
   }
 

@@ -109,6 +109,12 @@ export class ClockProbes {
     return reading === undefined ? encodeAnswer(note, false) : encodeClockAnswer(reading);
   }
 
+  /** Takes the API server's time; see {@link MemberClock.witness}. */
+  witness(serverMs: number): void {
+    const others = this.#world.otherMembers?.();
+    if (others !== undefined) this.#clock?.witness(serverMs, others.length + 1);
+  }
+
   /** Starts a round if one is due. It asks `raftPeers` and the members of the generation. */
   tick(nowMs: number, raftPeers: Iterable<MemberId>, note: () => PeerNote): void {
     const clock = this.#clock;

@@ -170,13 +170,16 @@ export function decodeAnswer(
   return reader.failed || reader.remaining > 0 ? undefined : { note, isTaken };
 }
 
-/** Encodes the answer to `clock`. */
-export function encodeClockAnswer({ wallMs, confirmedMs }: ClockReading): Uint8Array {
+/**
+ * Encodes the answer to `clock`. A clock that has stepped takes the second place and leaves the
+ * first empty, which earlier releases read as no reading.
+ */
+export function encodeClockAnswer({ wallMs, confirmedMs, hasStepped }: ClockReading): Uint8Array {
   const bytes = new Uint8Array(READING_BYTES);
   const view = new DataView(bytes.buffer);
   view.setUint8(0, VERSION);
-  view.setFloat64(1, wallMs);
-  view.setFloat64(9, confirmedMs ?? Number.NaN);
+  view.setFloat64(1, hasStepped ? Number.NaN : wallMs);
+  view.setFloat64(9, hasStepped ? wallMs : (confirmedMs ?? Number.NaN));
   return bytes;
 }
 
@@ -184,9 +187,12 @@ export function encodeClockAnswer({ wallMs, confirmedMs }: ClockReading): Uint8A
 export function decodeClockAnswer(bytes: Uint8Array): ClockReading | undefined {
   if (bytes.byteLength !== READING_BYTES || bytes[0] !== VERSION) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset);
-  const [wallMs, confirmedMs] = [view.getFloat64(1), view.getFloat64(9)];
-  if (!Number.isSafeInteger(wallMs)) return undefined;
-  return { wallMs, confirmedMs: Number.isSafeInteger(confirmedMs) ? confirmedMs : undefined };
+  const [first, second] = [view.getFloat64(1), view.getFloat64(9)].map((ms) =>
+    Number.isSafeInteger(ms) ? ms : undefined,
+  );
+  if (first !== undefined) return { wallMs: first, confirmedMs: second };
+  if (second === undefined) return undefined;
+  return { wallMs: second, confirmedMs: undefined, hasStepped: true };
 }
 
 /** Bytes that an item takes in a chunk. */

@@ -55,7 +55,10 @@ interface Program {
 /** Registers oaas.OdgmAdmin. */
 export function addAdmin(services: GrpcServices, member: Member, program: Program): void {
   addService(services, OdgmAdmin, {
-    getStatus: () => Promise.resolve(statusOf(member, program)),
+    getStatus: ({ serverTimeMs }) => {
+      if (serverTimeMs > 0n) member.groups?.clockProbes.witness(Number(serverTimeMs));
+      return Promise.resolve(statusOf(member, program));
+    },
     watchStatus: (_request, context) => watchStatus(member, { ...program, signal: context.signal }),
     format: async ({ collection, ordinal, identity }) => {
       if (identity === "") throw refuse("INVALID_REQUEST", "identity is empty");
