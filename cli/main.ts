@@ -3,7 +3,7 @@
 import { Command, InvalidArgumentError } from "commander";
 
 import { VERSION } from "#api/base/index.ts";
-import { endProcess } from "#workloads/platform/shutdown/exit.ts";
+import { endProcess } from "#api/node/exit.ts";
 
 import { addCallCommands } from "./calls/commands.ts";
 import { withTarget } from "./calls/gateway-command.ts";

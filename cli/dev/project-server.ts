@@ -4,8 +4,8 @@ import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 
 import { errorReasons, type Logger } from "#api/base/index.ts";
+import { endProcess } from "#api/node/exit.ts";
 import { disablePretenuring } from "#workloads/platform/functions/index.ts";
-import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import type { ShutdownStep } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 

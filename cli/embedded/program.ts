@@ -9,8 +9,8 @@ import { join, resolve } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 
 import { errorMessage } from "#api/base/index.ts";
+import { endProcess } from "#api/node/exit.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
-import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
 import { openServer, type ProjectServer, type ServerOptions } from "../dev/project-server.ts";

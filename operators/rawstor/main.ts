@@ -1,4 +1,5 @@
 // Entry point of the rawstor operator: reads options, handles signals and sets the exit code.
+import { endProcess } from "#api/node/exit.ts";
 import { createJsonLogger, exportSpans, runOperator } from "#controllers/runtime/index.ts";
 
 import { start } from "./controllers.ts";
@@ -15,5 +16,6 @@ for (const signal of ["SIGTERM", "SIGINT"] as const) {
   });
 }
 const flushSpans = await exportSpans(TRACING, log);
-process.exitCode = await runOperator({ name: NAME, options, log, signal: stop.signal, start });
+const code = await runOperator({ name: NAME, options, log, signal: stop.signal, start });
 await flushSpans();
+endProcess(code);

@@ -3,6 +3,7 @@
 import { Registry } from "prom-client";
 
 import { errorMessage, type Logger } from "#api/base/index.ts";
+import { endProcess } from "#api/node/exit.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import {
@@ -12,7 +13,6 @@ import {
   isLinuxAtLeast,
   setPoolThreads,
 } from "#workloads/platform/kernel/index.ts";
-import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
 import { startWatchdog, watchdogSocket } from "./device/watchdog.ts";

@@ -4,6 +4,7 @@
 import { Command } from "commander";
 
 import { errorReasons, type Logger } from "#api/base/index.ts";
+import { endProcess } from "#api/node/exit.ts";
 import type { GatewayConfig } from "#api/workload/oaas/programs/gateway.ts";
 import {
   GATEWAY_ENV,
@@ -13,7 +14,6 @@ import {
 import { parseRelayEnv, type RelayConfig } from "#api/workload/oaas/programs/relay.ts";
 import { disablePretenuring } from "#workloads/platform/functions/index.ts";
 import { batchedWrite, createLogger } from "#workloads/platform/log/index.ts";
-import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 

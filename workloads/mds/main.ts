@@ -4,9 +4,9 @@ import { hostname } from "node:os";
 import { Command, InvalidArgumentError } from "commander";
 
 import { ANY_HOST, errorMessage } from "#api/base/index.ts";
+import { endProcess } from "#api/node/exit.ts";
 import { mdsPorts } from "#api/workload/rawstor/mds.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
-import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
 import { startMds, type Endpoint, type MdsConfig } from "./program.ts";

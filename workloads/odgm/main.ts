@@ -2,10 +2,10 @@
 // 3 = the data folder cannot be used, 4 = the store failed while running, 5 = a restore was
 // refused.
 import { errorMessage, errorReasons, VERSION } from "#api/base/index.ts";
+import { endProcess } from "#api/node/exit.ts";
 import { BACKUP_REFUSED_CODE, renderReport } from "#api/workload/oaas/programs/backup.ts";
 import { disablePretenuring } from "#workloads/platform/functions/index.ts";
 import { createLogger, exitOnSignal, silentLogger } from "#workloads/platform/index.ts";
-import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 
 import { leaveReport, runJob } from "./backup/job/job.ts";

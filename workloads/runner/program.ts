@@ -9,10 +9,10 @@ import { basename, join } from "node:path";
 import { Command, Option } from "commander";
 
 import { errorMessage } from "#api/base/index.ts";
+import { endProcess } from "#api/node/exit.ts";
 import { encodeCodeReport, REPORT_BYTES_MAX } from "#api/workload/oaas/classes/code.ts";
 import type { CodeReport } from "#api/workload/oaas/classes/code.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
-import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 
 import { checkBundle, checkImage, checkSource, SourceError, storageProblemOf } from "./check.ts";
 import { SUPERVISED_FLAG, type Progress } from "./crashes/supervisor.ts";

@@ -2,9 +2,9 @@
 import { readFile } from "node:fs/promises";
 
 import { errorMessage } from "#api/base/index.ts";
+import { endProcess } from "#api/node/exit.ts";
 import { callTimeoutOf } from "#api/workload/oaas/classes/code.ts";
 import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
-import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { withOwnAlarmsOnly } from "#workloads/sdk/classes/state/alarms.ts";
 import { callableMethods, timeoutOf } from "#workloads/sdk/classes/api/decorators.ts";
 import { classHandlers } from "#workloads/sdk/classes/host/host.ts";

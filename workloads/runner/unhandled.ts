@@ -1,8 +1,8 @@
 // One process serves all objects of a class, so an error that no code handles must not end it. The
 // state of an object lives only for one call, so the other calls can go on.
 import type { Logger } from "#api/base/index.ts";
+import { endProcess } from "#api/node/exit.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
-import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 
 import { fieldsOf, origins } from "./crashes/origin.ts";
 

@@ -2,10 +2,10 @@
 import { Command } from "commander";
 
 import { errorMessage } from "#api/base/index.ts";
+import { endProcess } from "#api/node/exit.ts";
 import { s3Env, type S3GatewayConfig } from "#api/workload/s3/s3.ts";
 import { podKubeClient } from "#workloads/platform/kube/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
-import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
 import { startGateway } from "./program.ts";

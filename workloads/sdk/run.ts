@@ -1,6 +1,7 @@
 // The main program of a function container: reads the environment, serves, and shuts down on
 // SIGTERM.
 import { errorReasons } from "#api/base/index.ts";
+import { endProcess } from "#api/node/exit.ts";
 import type { FunctionConfig } from "#api/workload/oaas/programs/function.ts";
 import {
   FUNCTION_ENV,
@@ -8,7 +9,6 @@ import {
   SERVED_MESSAGE,
 } from "#api/workload/oaas/programs/function.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
-import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 

@@ -6,9 +6,9 @@ import { readFile, realpath } from "node:fs/promises";
 import { close, open } from "node:inspector";
 import { dirname } from "node:path";
 
+import { endProcess } from "#api/node/exit.ts";
 import { FUNCTION_ENV } from "#api/workload/oaas/programs/function.ts";
 import { parsePrincipal, PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
-import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { faultOf } from "#workloads/runner/check.ts";
 import { loadClass, reportOf } from "#workloads/runner/load.ts";
 import { serveClass } from "#workloads/runner/serve.ts";

@@ -8,7 +8,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 
 import { transformSync } from "esbuild";
 
-import { endProcess } from "#workloads/platform/shutdown/exit.ts";
+import { endProcess } from "#api/node/exit.ts";
 
 import { candidatesOf } from "../../bundle/endings.ts";
 import { aliasTargets, needsJsxSettings, readTsconfig } from "../../bundle/tsconfig.ts";

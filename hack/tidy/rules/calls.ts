@@ -7,7 +7,7 @@ import { isPure, placeOf } from "./layers.ts";
 const IMPURE = ["Date.now", "Math.random", "performance.now", "crypto.randomUUID"];
 const ENVIRONMENT_FILES =
   /^(operators\/[^/]+\/options\.ts|workloads\/([^/]+|sdk\/samples\/[^/]+)\/main\.ts)$/;
-const EXIT_FILE = "workloads/platform/shutdown/exit.ts";
+const EXIT_FILE = "api/node/exit.ts";
 const TEST_MODIFIERS = /^(it|test|describe)\.(only|skip|todo|failing)$/;
 
 /** Banned calls and forms in every source file. */

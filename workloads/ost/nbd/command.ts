@@ -4,11 +4,11 @@ import { Command, InvalidArgumentError } from "commander";
 import { Registry } from "prom-client";
 
 import { errorReasons } from "#api/base/index.ts";
+import { endProcess } from "#api/node/exit.ts";
 import { parseHostPort, type HostPort } from "#api/workload/host-port.ts";
 import { NBD_COMMAND, nbdPorts } from "#api/workload/rawstor/nbd.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
-import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
 import { VolumeExport, type ExportConfig } from "./export.ts";

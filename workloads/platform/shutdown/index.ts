@@ -1,8 +1,7 @@
 // Shuts a process down. The steps run in order within one shared time limit, and then the process
 // exits. A second signal ends it at once.
 import { errorReasons, type Logger } from "#api/base/index.ts";
-
-import { endProcess } from "./exit.ts";
+import { endProcess } from "#api/node/exit.ts";
 
 /** One resource to close. Steps run in the order in which they were given. */
 export interface ShutdownStep {

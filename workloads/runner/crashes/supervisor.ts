@@ -10,8 +10,8 @@ import { close as closeInspector } from "node:inspector";
 import { constants } from "node:os";
 
 import { hostToBind } from "#api/base/any-host.ts";
+import { endProcess } from "#api/node/exit.ts";
 import { parseFunctionEnv } from "#api/workload/oaas/programs/function.ts";
-import { endProcess } from "#workloads/platform/shutdown/exit.ts";
 
 import { keepSocket, type KeptSocket } from "./kept-socket.ts";
 

@@ -1,6 +1,6 @@
 // A program ends although one of its threads is stuck in a file operation, as on a hung disk.
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { constants, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -12,7 +12,7 @@ const ROOT = join(import.meta.dirname, "..", "..", "..");
 const PROGRAM = `
   import { open } from "node:fs/promises";
   import { batchedWrite } from "#workloads/platform/log/index.ts";
-  import { endProcess } from "#workloads/platform/shutdown/exit.ts";
+  import { endProcess } from "#api/node/exit.ts";
   const write = batchedWrite();
   void open(process.argv[1]);
   setTimeout(() => {
@@ -35,4 +35,12 @@ it("a program with a stuck thread ends with its code and its last log line", () 
   } finally {
     rmSync(folder, { recursive: true });
   }
+});
+
+it("leaves a pipe that it shares with other programs blocking", () => {
+  const program = `import { endProcess } from "#api/node/exit.ts"; console.log(); endProcess(0);`;
+  const script = '("$0" --input-type=module --eval "$1"; grep flags /proc/self/fdinfo/1) | cat';
+  const output = execFileSync("sh", ["-c", script, process.execPath, program], { cwd: ROOT });
+  const flags = Number.parseInt(/flags:\s*(\d+)/.exec(String(output))?.[1] ?? "", 8);
+  expect([flags & constants.O_WRONLY, flags & constants.O_NONBLOCK]).toEqual([1, 0]);
 });
