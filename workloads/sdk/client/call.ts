@@ -21,6 +21,8 @@ const UNDECIDED = /^(NETWORK|OUTCOME_UNKNOWN|TIMEOUT|HTTP_50[234])$/;
 const REFUSALS: ReadonlySet<number> = new Set([401, 403, 404, 429, 507]);
 /** Codes that prove that the method has not run. Status 429 alone can be a function's own. */
 const NOT_STARTED: ReadonlySet<string> = new Set(["RATE_LIMITED", "FUNCTION_BUSY"]);
+/** Codes that say that a queue of the server is full. */
+const BUSY: ReadonlySet<string> = new Set(["OVERLOADED", "FUNCTION_BUSY", "WINDOW_FULL"]);
 
 type Answer = Extract<Outcome, { kind: "answer" }>;
 
@@ -125,9 +127,13 @@ async function withRetries(
   let endMs: number | undefined;
   let mayRenew = transport.canRenew;
   let mayHaveRun = false;
+  transport.retries.noteCall();
   for (let retries = 0; ; retries += 1) {
     const outcome = await transport.attempt(request, signal);
-    if (outcome.kind === "answer") return outcome;
+    if (outcome.kind === "answer") {
+      transport.retries.noteAnswer();
+      return outcome;
+    }
     const { fault } = outcome;
     if (fault.status === 401 && mayRenew) {
       mayRenew = false;
@@ -138,6 +144,7 @@ async function withRetries(
     if (isOver || !mayRetry(request, fault)) return mayHaveRun ? inDoubt(outcome) : outcome;
     mayHaveRun ||= !REFUSALS.has(fault.status);
     await pause(retries, fault.retryAfterMs, signal);
+    if (BUSY.has(fault.code)) await transport.retries.take(endMs - performance.now(), signal);
   }
 }
 

@@ -268,3 +268,31 @@ it("repeats an interruption that has overtaken the start of its stream", async (
   const url = expect.stringMatching(/\/results\/recent\/async\/a%2Fb\/interrupt$/);
   expect(sent.slice(2)).toMatchObject([{ url }, { url }, { url }]);
 });
+
+it("spaces out the retries of an overloaded server, but makes one at the end of retryMs", async () => {
+  const startMs = performance.now();
+  const busy = (): Response => refusal(503, "OVERLOADED", { "retry-after": "1" });
+  const { sent, account } = setUp([
+    () => (performance.now() - startMs < 59_000 ? busy() : typed('{"value":1}')),
+  ]);
+  const calls = Promise.all(Array.from({ length: 2_000 }, () => account.recent()));
+  await jest.advanceTimersByTimeAsync(58_000);
+  expect(sent.length).toBeLessThan(3_000);
+  expect(await settled(calls)).toEqual(Array(2_000).fill(1));
+});
+
+it("keeps a server busy whose queue holds only a part of a burst", async () => {
+  let waiting = 0;
+  const fetch = async (): Promise<Response> => {
+    if (waiting >= 256) return refusal(503, "OVERLOADED", { "retry-after": "1" });
+    waiting += 1;
+    await new Promise((resolve) => setTimeout(resolve, 1_000));
+    waiting -= 1;
+    return typed('{"value":1}');
+  };
+  const { account } = setUp([], { fetch });
+  let answers = 0;
+  for (let call = 0; call < 5_000; call += 1) void account.recent().then(() => (answers += 1));
+  await jest.advanceTimersByTimeAsync(25_000);
+  expect(answers).toBe(5_000);
+});

@@ -5,6 +5,7 @@ import { decodeValue } from "../classes/state/revive.ts";
 import { encodeValue } from "../classes/state/values.ts";
 import { faultOf, networkFault, type Fault } from "./errors.ts";
 import { EVENT_STREAM } from "./events.ts";
+import { RetryBudget } from "./retry-budget.ts";
 import { SocketOrFallback } from "./socket-fallback.ts";
 
 /** The address of the gateway and the credential of the caller. */
@@ -51,7 +52,7 @@ export type Outcome =
   | { readonly kind: "fault"; readonly fault: Fault };
 
 /** What carries calls: a gateway, or a Zenoh router. */
-export type Transport = Pick<Gateway, "retryMs" | "canRenew" | "keyless" | "attempt">;
+export type Transport = Pick<Gateway, "retryMs" | "canRenew" | "keyless" | "retries" | "attempt">;
 
 /** The default time for which a call is retried. */
 export const RETRY_MS = 60_000;
@@ -64,6 +65,7 @@ export class Gateway {
   readonly canRenew: boolean;
   /** Classes that have refused an idempotency key, because their shards (Mst) store none. */
   readonly keyless = new Set<string>();
+  readonly retries = new RetryBudget();
   readonly #options: ConnectOptions;
   /** Undefined if streams can only use `fetch`. */
   readonly #streams: SocketOrFallback | undefined;

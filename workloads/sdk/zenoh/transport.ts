@@ -17,6 +17,7 @@ import { typedRequest, typedWrapping } from "#workloads/core/net/rest/typed.ts";
 import { KEY_HEADER } from "../client/call.ts";
 import { faultOf, type Fault } from "../client/errors.ts";
 import { RETRY_MS, type GatewayRequest, type Outcome, type Transport } from "../client/gateway.ts";
+import { RetryBudget } from "../client/retry-budget.ts";
 import { keyedCallKey, resultsKey } from "./keys.ts";
 import { Router, type OpenLink, type Reply } from "./router.ts";
 
@@ -48,6 +49,7 @@ export class ZenohTransport implements Transport {
   readonly retryMs: number;
   readonly canRenew = false;
   readonly keyless = new Set<string>();
+  readonly retries = new RetryBudget();
   readonly #timeoutMs: number;
 
   /** Throws a TypeError for an invalid option. */
