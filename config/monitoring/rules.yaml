@@ -288,12 +288,12 @@ spec:
             runbook_url: docs/runbooks/storage-full.md
         - alert: OaasOverloaded
           expr: |
-            sum by (namespace, collection, function) (rate(odgm_calls_shed_total[5m])) > 1
+            sum by (namespace, class, function) (rate(odgm_calls_shed_total[5m])) > 1
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: "{{ $labels.function }} of {{ $labels.namespace }}/{{ $labels.collection }} gets more calls than it can run"
+            summary: "{{ $labels.function }} of {{ $labels.namespace }}/{{ $labels.class }} gets more calls than it can run"
             description: "{{ $value | humanize }} calls a second are given up before they run."
             runbook_url: docs/runbooks/overload.md
         - alert: OaasClockSkewed

@@ -47,7 +47,7 @@ it("adds up the members, and prefers a failing call as the example", () => {
   ]);
 });
 
-it("reports an overload of its own class while it lasts, after other failures", () => {
+it("reports an overload of its own class while it lasts, also beside other failures", () => {
   const shedding = (collection: string): MemberSeen => ({
     kind: "known",
     status: create(MemberStatusSchema, { overloaded: [{ collection, function: "pay" }] }),
@@ -56,7 +56,13 @@ it("reports an overload of its own class while it lasts, after other failures", 
   expect(overloaded).toMatchObject([{ status: "True", reason: "Overloaded" }]);
   expect(overloaded[0]?.message).toContain("calls of shop.Order, such as pay, wait");
   expect(judge([shedding("shop.Cart")], overloaded)).toEqual([]);
-  expect(judge([shedding("shop.Order"), member(1, 0)])).toEqual(retrying);
+  const [overload, failing, letter] = [overloaded, retrying, dead].map(([one]) => one?.message);
+  expect(judge([shedding("shop.Order"), member(1, 0)])).toMatchObject([
+    { reason: "Retrying", message: `${overload}; ${failing}` },
+  ]);
+  expect(judge([shedding("shop.Order"), member(0, 1)])).toMatchObject([
+    { reason: "Overloaded", message: `${overload}; ${letter}` },
+  ]);
 });
 
 it("puts the line that a waiting workflow needs before other failures", () => {

@@ -41,8 +41,8 @@ export function callsConditions(
   }
   const example =
     reports.find(({ failing }) => failing > 0) ?? reports.find((one) => one.deadLetters > 0);
+  const overload = overloadOf(members, cls);
   if (example === undefined) {
-    const overload = overloadOf(members, cls);
     if (overload !== undefined)
       return [{ type, status: "True", reason: REASONS.Overloaded, message: overload }];
     const earlier = failingCallsOf(collection);
@@ -61,8 +61,11 @@ export function callsConditions(
   const command = `oaas calls list ${cls} -n ${collection.metadata.namespace} --state failing,dead`;
   // `oaas calls` refuses a class on Mst shards.
   const source = collection.spec.shardType === "Mst" ? "the logs of its data pods" : `"${command}"`;
-  const message = `${cls} has ${countsOf(reports)}, such as ${call}: see ${source}`;
-  return [{ type, status: "True", reason, message }];
+  const failures = `${cls} has ${countsOf(reports)}, such as ${call}: see ${source}`;
+  if (overload === undefined) return [{ type, status: "True", reason, message: failures }];
+  // A dead letter can stay for weeks, and must not hide what is wrong now.
+  const first = reason === REASONS.DeadLetters ? REASONS.Overloaded : reason;
+  return [{ type, status: "True", reason: first, message: `${overload}; ${failures}` }];
 }
 
 function overloadOf(members: Observed["members"], cls: string): string | undefined {

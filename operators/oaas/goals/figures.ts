@@ -1,4 +1,4 @@
-// Queries the metrics of all classes from one Prometheus, with 16 queries regardless of the
+// Queries the metrics of all classes from one Prometheus, with 17 queries regardless of the
 // number of classes. A rate spans the last minute, or the last two samples if that minute has fewer
 // than two.
 
@@ -54,6 +54,7 @@ type Figure =
   | "background"
   | "delay"
   | "slow"
+  | "shed"
   | "latency"
   | "inFlight"
   | "recentCalls"
@@ -86,6 +87,7 @@ function queriesOf(cluster: PrometheusLabel | undefined): Readonly<Record<Figure
     delay: `1000 * max by (${CALL_LABELS}) (${series("oaas_background_delay_seconds")})`,
     calls: `sum by (${CALL_LABELS}, outcome) ${rate(calls)}`,
     slow: `sum by (${CALL_LABELS}) ${rate(series("oaas_function_over_goal_total"))}`,
+    shed: `sum by (${CALL_LABELS}) ${rate(series("odgm_calls_shed_total"))} > 0`,
     latency:
       "1000 * histogram_quantile(0.95, " +
       `sum by (${CALL_LABELS}, le) ${rate(series("oaas_function_duration_seconds_bucket"))})`,
@@ -132,6 +134,10 @@ export function snapshotOf(answers: Answers, atMs: number): Snapshot {
   for (const sample of answers.background) addCall(sample, { backgroundRps: nonNegative(sample) });
   for (const sample of answers.delay) addCall(sample, { backgroundDelayMs: nonNegative(sample) });
   for (const [sample, figures] of availabilities(answers.recentCalls)) addCall(sample, figures);
+  for (const sample of answers.shed) {
+    const { class: cls = "", function: name = "" } = sample.labels;
+    addCall(sample, withShed(calls.get(classKey(namespaceOf(sample), cls))?.get(name), sample));
+  }
   const pods = new Map<string, Map<string, PodFigures>>();
   const addPod = (sample: Sample, figures: PodFigures): void =>
     merge(pods, namespaceOf(sample), sample.labels["pod"] ?? "", figures);
@@ -147,6 +153,18 @@ export function snapshotOf(answers: Answers, atMs: number): Snapshot {
     addPartition(sample, { sameObjectRps: nonNegative(sample) });
   const [scrapeMs] = answers.scrape.map((sample) => Math.round(nonNegative(sample) * 1000));
   return { atMs, scrapeMs, calls, runs: runsOf(answers), pods, partitions };
+}
+
+/**
+ * Counts the calls that data pods have shed as failed. Gateways count only some of them, because
+ * they cannot tell whether a call whose caller has left was still waiting.
+ */
+function withShed(seen: CallFigures | undefined, { value: shedRps }: Sample): CallFigures {
+  const { failedRps = 0, calls: counted = 0, failures: failed = 0 } = seen ?? {};
+  const failures = Math.max(failed, shedRps * 60);
+  const calls = counted + failures - failed;
+  const availability = 1 - failures / calls;
+  return { failedRps: Math.max(failedRps, shedRps), calls, failures, availability };
 }
 
 function runsOf(answers: Answers): Snapshot["runs"] {

@@ -350,6 +350,6 @@ function callCountsOf({ runs, shed, storedCalls }: OdgmMetrics, namespace: strin
     runs: new CountedRuns(runs, namespace, nodeTime.clock),
     failures: new FailedAttempts((cls) => storedCalls.attemptFailed(cls)),
     onDropped: () => storedCalls.dropped.inc(),
-    onShed: (cls: string, fn: string) => shed.count(cls, fn, log),
+    onShed: (cls: string, fn: string) => shed.count(namespace, cls, fn, log),
   };
 }

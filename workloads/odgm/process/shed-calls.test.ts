@@ -10,7 +10,7 @@ it("reports an overload from its tenth call until a quiet minute has passed", ()
   const shed = new ShedCalls(new Registry(), { monotonicMs: () => nowMs });
   const after = (ms: number, calls: number): number => {
     nowMs += ms;
-    for (let call = 0; call < calls; call += 1) shed.count("shop.Cart", "add", log);
+    for (let call = 0; call < calls; call += 1) shed.count("shop", "shop.Cart", "add", log);
     return shed.overloaded().length;
   };
   const seen = [after(0, 9), after(59_000, 1), after(59_000, 0), after(1_000, 0), after(0, 9)];

@@ -29,13 +29,13 @@ export class ShedCalls {
     this.#counter = new Counter({
       name: "odgm_calls_shed_total",
       help: "Calls that waited for their object or for a pod, and were given up before they ran",
-      labelNames: ["collection", "function"],
+      labelNames: ["namespace", "class", "function"],
       registers: [registry],
     });
   }
 
-  count(collection: string, fn: string, log: Logger): void {
-    const labels = { collection, function: fn };
+  count(namespace: string, collection: string, fn: string, log: Logger): void {
+    const labels = { namespace, class: collection, function: fn };
     const [name, nowMs] = [`${collection}/${fn}`, this.#clock.monotonicMs()];
     this.#counter.inc(labels);
     let overload = this.#overloads.get(name);
