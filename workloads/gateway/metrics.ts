@@ -138,7 +138,7 @@ export class GatewayMetrics {
         this.#ended(call, route, fault, seconds);
         running?.answered(fault, response, seconds);
       },
-      left: (seconds) => running?.left(seconds),
+      left: (seconds, isShed) => running?.left(seconds, isShed),
     };
   }
 

@@ -65,6 +65,8 @@ export interface GuardOptions {
   readonly onRefusal?: (policy: ClassPolicy, reason: Reason) => void;
 }
 
+/** A prime, so that neighbouring addresses get different names. */
+const CLIENT_NAMES = 65_521;
 const OPEN: Admission = { kind: "open" };
 
 /** Admits or refuses the calls of one gateway. */
@@ -219,6 +221,19 @@ export class Guard {
         expiresAtMs,
       },
     };
+  }
+
+  /**
+   * A short name for the client at this address, from which the address cannot be recovered.
+   * Clients that share a name only share their turns.
+   */
+  clientOf(peerAddress: string, forwardedFor: string | undefined): string {
+    const network = networkOf(this.#proxies.clientOf(peerAddress, forwardedFor));
+    let hash = 0;
+    for (let at = 0; at < network.length; at += 1) {
+      hash = (hash * 263 + network.charCodeAt(at)) % CLIENT_NAMES;
+    }
+    return String(hash);
   }
 
   #addressOf({ peerAddress, header }: Origin): string {

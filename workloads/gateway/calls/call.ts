@@ -21,6 +21,9 @@ export interface GatewayCall extends CallSubject {
   readonly watchOption?: string;
   /** Set if the sender retries, so the call need not wait for an election or a restart. */
   readonly isImpatient?: boolean;
+  /** The other end of the request's connection, and its X-Forwarded-For. */
+  readonly peerAddress?: string;
+  readonly forwardedFor?: string | undefined;
 }
 
 /** Metadata that accompanies the last reply. */

@@ -85,6 +85,7 @@ function play(options: {
   };
   let names = 0;
   const host: RunHost = {
+    guard: { clientOf: () => "" },
     // The scripted `send` replaces functions and members; no other option is used.
     options: {
       requestTimeoutMs: options.timeoutMs ?? 5_000,

@@ -2,6 +2,7 @@ import { isNested } from "#workloads/core/grid/turns/index.ts";
 import { assert, joined, type Rope } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
+import { CLIENT_HEADER } from "#api/workload/oaas/programs/function.ts";
 import { isNotDone, isPassing } from "#api/workload/reasons.ts";
 import type { CallIdentity, ReadDemand } from "#workloads/core/grid/call-metadata/index.ts";
 import {
@@ -22,6 +23,8 @@ import { runOf } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 import type { StreamCall, WireReply } from "#workloads/platform/stream/index.ts";
 
+import type { Guard } from "../access/guard.ts";
+import { isInvocation } from "../access/operations.ts";
 import type { FunctionTarget } from "../routing/class-route.ts";
 import type { CallSubject, Destination, MemberDestination } from "../routing/resolve.ts";
 import { callerWithin, isFromElsewhere } from "../routing/resolve.ts";
@@ -36,6 +39,7 @@ import { isVerdict, unknownOutcome } from "./write-outcome.ts";
 /** The services that a call needs from the dispatcher. */
 export interface RunHost {
   readonly options: DispatcherOptions;
+  readonly guard: Pick<Guard, "clientOf">;
   readonly leaders: Leaders;
   readonly sessions: ClientSessions;
   resolve(subject: CallSubject): Destination;
@@ -130,6 +134,8 @@ export class CallRun {
   /** The object's new partition, as a member reported it, if our routing table is out of date. */
   #moved: number | undefined;
   #slotMoves = 0;
+  /** Set if the call is given up while it waits for the window of a function. */
+  #isShed = false;
   #ended = false;
 
   constructor(host: RunHost, call: GatewayCall, sink: CallSink, watch?: CallWatch) {
@@ -164,8 +170,8 @@ export class CallRun {
   cancel(): void {
     if (this.#ended) return;
     this.#end();
-    this.#watch?.left(this.#seconds());
     this.#cancelAttempt();
+    this.#watch?.left(this.#seconds(), this.#isShed);
   }
 
   #end(): void {
@@ -232,9 +238,11 @@ export class CallRun {
     const subject = fn.external
       ? undefined
       : { request, revision: fn.revision, isMethod: false, principal: this.#call.pass?.header };
-    const lane = isNested(headers) ? undefined : `${fn.name} ${subject?.principal ?? ""}`;
+    const caller = this.#anonymousClient() ?? subject?.principal ?? "";
+    const lane = isNested(headers) ? undefined : `${fn.name} ${caller}`;
+    const terms = { ...limits, lane, onShed: () => (this.#isShed = true) };
     this.#cancelAttempt = this.#host.options.functions.call(
-      { url, protocol, confinement, route: fn, method, request, headers, subject, lane, ...limits },
+      { url, protocol, confinement, route: fn, method, request, headers, subject, ...terms },
       (result, maybeSent, revision) => {
         const milliseconds = performance.now() - sentAtMs;
         const run = runOf({ result, maybeSent, revision, milliseconds });
@@ -267,6 +275,14 @@ export class CallRun {
     const credential = credentialOf?.(cls, pass?.policy.namespace ?? namespace, pass !== undefined);
     if (credential === undefined) return headers ?? NO_HEADERS;
     return { ...headers, [CALLER_HEADER]: credential };
+  }
+
+  /** The name of the client, if it calls a function and has no identity. */
+  #anonymousClient(): string | undefined {
+    const { method, pass, peerAddress, forwardedFor } = this.#call;
+    const isKnown = pass !== undefined && pass.outside?.callerId !== "";
+    if (isKnown || peerAddress === undefined || !isInvocation(method)) return undefined;
+    return this.#host.guard.clientOf(peerAddress, forwardedFor);
   }
 
   /** The calling class to report to a member. A protected class is not told of outside callers. */
@@ -385,6 +401,8 @@ export class CallRun {
     const { namespace } = destination;
     const identity = READS.has(method) ? undefined : this.#identity();
     const maySendAgain = identity !== undefined || this.#isRepeatable(destination);
+    const passed = this.#headersFor(this.#callingClass(namespace), namespace);
+    const client = this.#anonymousClient();
     const call = {
       method,
       request,
@@ -394,7 +412,7 @@ export class CallRun {
       demand: READS.has(method) ? this.#demand(destination) : undefined,
       wantsHint: destination.hasLeader && !this.#needsForwarding,
       exactIds: destination.exactIds,
-      headers: this.#headersFor(this.#callingClass(namespace), namespace),
+      headers: client === undefined ? passed : { ...passed, [CLIENT_HEADER]: client },
       // Drop the token across namespaces, where the same name means a different object.
       token: isFromElsewhere(this.#call.caller, namespace) ? undefined : headers?.token,
       respondAsync: headers?.respondAsync,

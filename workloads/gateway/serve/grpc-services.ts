@@ -77,9 +77,10 @@ function routed(options: GrpcServicesOptions, method: Method): Serve {
         return undefined;
       }
       const pass = admission.kind === "passed" ? admission : undefined;
-      const { timeoutMs } = call;
+      const { timeoutMs, peerAddress } = call;
+      const from = { pass, peerAddress, forwardedFor: call.header("x-forwarded-for") };
       return dispatcher.call(
-        { method, ...target, zeroIsNone: true, request, timeoutMs, headers, namespace, pass },
+        { method, ...target, zeroIsNone: true, request, timeoutMs, headers, namespace, ...from },
         streaming ? new StreamSink(call) : isInvocation(method) ? invocationSink(call) : call,
       );
     };

@@ -398,6 +398,8 @@ export class RestCall {
       invocation: "id" in route ? route.id : undefined,
       pass: this.#pass,
       isHttp: what.isHttp,
+      peerAddress: this.exchange.peerAddress,
+      forwardedFor: headerOf(this.exchange, "x-forwarded-for"),
     };
     let cancel = (): void => undefined;
     cancel = this.options.caller.call(call, {

@@ -10,7 +10,7 @@ import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
 import { readCondition, type Condition } from "#api/workload/oaas/classes/condition.ts";
 import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
-import { parseRevision } from "#api/workload/oaas/programs/function.ts";
+import { CLIENT_HEADER, parseRevision } from "#api/workload/oaas/programs/function.ts";
 import { isNotDone, type Reason } from "#api/workload/reasons.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { isNested } from "#workloads/core/grid/turns/index.ts";
@@ -256,7 +256,8 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
 /** A nested call waits in no lane, because its caller has begun and holds an object. */
 function laneOf(job: Job, principal = ""): string | undefined {
   if (job.terms?.isNested ?? isNested(job.call.headers)) return undefined;
-  return isBackground(job) ? STORED_LANE : `${job.fn.name} ${principal}`;
+  if (isBackground(job)) return STORED_LANE;
+  return `${job.fn.name} ${job.call.headers[CLIENT_HEADER] ?? principal}`;
 }
 
 /** In `oaas dev`, each version of a class has its own URL, which can close while a call waits. */

@@ -17,6 +17,7 @@ import {
   NOTICES_HEADER,
   SUSPECT_HEADER,
 } from "#api/workload/oaas/calls/suspects.ts";
+import { CLIENT_HEADER } from "#api/workload/oaas/programs/function.ts";
 import { CALLER_HEADER, SEAL_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { isFromTrustedTurn } from "#workloads/core/grid/turns/index.ts";
 
@@ -48,6 +49,7 @@ const NOT_PASSED_ON: ReadonlySet<string> = new Set([
   NOTICES_HEADER,
   FORMER_KEY_HEADER,
   FIRST_KEY_HEADER,
+  CLIENT_HEADER,
 ]);
 
 /** A copy of the caller's headers without those that no function may get, in any spelling. */

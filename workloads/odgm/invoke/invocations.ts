@@ -99,6 +99,7 @@ export class Invocations {
       queue,
       prepare,
       time: nodeTime,
+      activeMs: () => performance.eventLoopUtilization().active,
       stages: new Stages(parts.member),
     };
     this.#host = host;

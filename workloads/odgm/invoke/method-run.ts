@@ -116,6 +116,14 @@ export class MethodRun extends Run<LedCall> {
     this.#ticket.hurry?.();
   }
 
+  protected override stepBack(): boolean {
+    if (!this.#ticket.isQueued || this.#ticket.stepBack?.() !== true) return false;
+    this.#sent?.cancel();
+    this.#sent?.stage.close();
+    this.lease?.release();
+    return true;
+  }
+
   protected begin(turn: Turn): void {
     const { call } = this;
     let hasWaited = false;

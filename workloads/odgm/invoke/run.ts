@@ -63,7 +63,7 @@ export abstract class Run<Call extends TurnCall = TurnCall> {
   #onEnd: RunEnd | undefined;
   /** Takes the call out of the object's queue. Set by `start`. */
   #leave: (() => void) | undefined;
-  /** True from `start` or from giving way until the turn begins. */
+  /** True from `start`, from giving way or from stepping back until the turn begins. */
   #isWaiting = false;
 
   /** `onEnd` is called exactly once, unless the run is abandoned. */
@@ -89,6 +89,7 @@ export abstract class Run<Call extends TurnCall = TurnCall> {
       holder: () => holderAt(call),
       refuse: (failure) => this.refuse(failure),
       hurry: () => this.hurry?.(),
+      stepBack: () => this.stepBack?.() === true && (this.#isWaiting = true),
       begin: this.step((turn: Turn) => {
         this.#isWaiting = false;
         this.turn = turn;
@@ -150,6 +151,9 @@ export abstract class Run<Call extends TurnCall = TurnCall> {
 
   /** See `TurnRequest.hurry`. */
   protected hurry?(): void;
+
+  /** See `TurnRequest.stepBack`. */
+  protected stepBack?(): boolean;
 
   /** Ends the run with a failure of the platform, which is not a result of the function. */
   protected refuse(failure: GrpcFailure): void {

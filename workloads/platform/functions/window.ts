@@ -25,6 +25,8 @@ export interface Ticket {
   isQueued: boolean;
   /** Sends the call at once if it waits. */
   hurry?: () => void;
+  /** Takes the call out of the queue if newer calls keep going first. It must then be cancelled. */
+  stepBack?: () => boolean;
 }
 
 /** The parts of a call that its wait depends on. */
@@ -120,7 +122,8 @@ export class Window {
     ticket.hurry = () => {
       if (this.#queue.remove(call)) call.begin();
     };
-    this.#queue.add(call);
+    ticket.stepBack = () => this.#queue.withdrawIfPassedOver(call, performance.now());
+    this.#queue.add(call, nowMs);
     if (this.#timer === undefined) this.#askForRoom();
     this.#timer ??= setInterval(this.#advance, LOOK_MS);
     return () => cancel();

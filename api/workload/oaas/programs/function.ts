@@ -39,6 +39,12 @@ export const PROCESS_HEADER = "oaas-process";
  */
 export const WINDOW_HEADER = "oaas-window";
 
+/**
+ * The header by which a gateway tells a data pod which anonymous calls come from one client, so
+ * that clients take turns at a full window. Functions do not get it.
+ */
+export const CLIENT_HEADER = "oaas-client";
+
 /** Reads a revision. Returns the empty text, which means unknown, if it is absent or malformed. */
 export function parseRevision(text = ""): string {
   return /^[\w.-]{1,63}$/.test(text) ? text : "";

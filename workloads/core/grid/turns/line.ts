@@ -23,7 +23,7 @@ export interface GivingWay<Call> {
  */
 export class Line<Call extends { readonly id?: string | undefined }> {
   readonly #nested = new Set<Call>();
-  readonly #plain = new Set<Call>();
+  #plain = new Set<Call>();
   readonly #byId = new Map<string, Call>();
   /** An admitted call can give way too, so this is a stack. Its last entry decides. */
   #givingWay: readonly GivingWay<Call>[] = [];
@@ -36,6 +36,12 @@ export class Line<Call extends { readonly id?: string | undefined }> {
     if (isNested) this.#plain.delete(call);
     (isNested ? this.#nested : this.#plain).add(call);
     if (call.id !== undefined) this.#byId.set(call.id, call);
+  }
+
+  /** Adds a call that is not nested, and has arrived before the others. */
+  addOldest(call: Call): void {
+    this.#plain = new Set([call, ...this.#plain]);
+    this.add(call, false);
   }
 
   /** Adds a call whose run has given way. */

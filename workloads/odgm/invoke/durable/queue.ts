@@ -30,6 +30,8 @@ export interface QueueHost extends AttemptHost {
   readonly member: Member;
   readonly leaders: Pick<Leaders, "ask" | "serve">;
   readonly time: Time;
+  /** The total time for which the event loop has been running code. */
+  readonly activeMs?: () => number;
   /** While this is true for a class, its stored calls wait and use up no attempts. */
   readonly isHeld?: ((cls: string) => boolean) | undefined;
 }
@@ -57,7 +59,7 @@ export class InvocationQueue {
     const guard = new DamageGuard(host.log);
     this.#host = host;
     this.#guard = guard;
-    this.#budget = new Budget(time.clock);
+    this.#budget = new Budget(time.clock, host.activeMs);
     this.#receipts = new Receipts(ownerAsker(leaders), time, guard);
     this.#results = new ExpiredResults(time, guard);
     this.#acknowledgements = new Acknowledgements({ durable, time, receipts: this.#receipts });

@@ -24,11 +24,13 @@ it("is bounded by bytes", () => {
 });
 
 it.each([
-  [10, 800],
-  [10_000, 64],
-])("runs ordinary calls of %d ms up to %d at once", (durationMs, want) => {
+  [10, 0.5, 800],
+  [10_000, 0.5, 64],
+  [500, 0.5, 800],
+  [500, 0.95, 64],
+])("runs calls of %d ms on a loop with load %d up to %d at once", (durationMs, load, want) => {
   let nowMs = 0;
-  const budget = new Budget({ monotonicMs: () => nowMs });
+  const budget = new Budget({ monotonicMs: () => nowMs }, () => load * nowMs);
   let running = fill(budget, "ordinary", "a");
   for (let round = 0; round < 8; round += 1) {
     nowMs += durationMs;

@@ -33,6 +33,8 @@ const SHARES = {
 const WINDOW_MIN = 64;
 /** An attempt that lasts longer than this narrows the congestion window. */
 const QUICK_MS = 2_000;
+/** So does an event loop that has been running code for this share of a recent period. */
+const SATURATED = { share: 0.85, periodMs: 200 };
 
 /** The share of the budget that an attempt is charged to. */
 export type AttemptKind = keyof typeof SHARES;
@@ -55,16 +57,22 @@ interface Pool extends Use {
  * part of it, so that one class cannot stop the others. The total is at most twice the shares.
  *
  * Ordinary calls and alarms can fail for good by timing out behind each other. So a class reaches
- * their share through a congestion window, which widens only while attempts end quickly.
+ * their share through a congestion window, which widens only while attempts end quickly and the
+ * member has time to spare. More attempts would then only make its direct calls wait.
  */
 export class Budget {
   readonly #clock: Pick<Clock, "monotonicMs">;
+  readonly #activeMs: () => number;
   readonly #pools = new Map<AttemptKind, Pool>();
   #limit = BUDGET_DEFAULT;
   #classCount = 1;
+  /** The latest look at the event loop. Renewed by `#isSaturated`. */
+  #loop = { atMs: 0, activeMs: 0, isSaturated: false };
 
-  constructor(clock: Pick<Clock, "monotonicMs">) {
+  /** `activeMs` is the total time for which the event loop has been running code. */
+  constructor(clock: Pick<Clock, "monotonicMs">, activeMs = (): number => 0) {
     this.#clock = clock;
+    this.#activeMs = activeMs;
   }
 
   /**
@@ -108,11 +116,21 @@ export class Budget {
     return () => {
       if (isReleased) return;
       isReleased = true;
-      const isQuick = this.#clock.monotonicMs() - takenAtMs < QUICK_MS;
+      const nowMs = this.#clock.monotonicMs();
+      const isQuick = nowMs - takenAtMs < QUICK_MS && !this.#isSaturated(nowMs);
       own.window = Math.max(WINDOW_MIN, Math.min(own.window + (isQuick ? 1 : -1), 2 * own.count));
       add(-1);
       if (own.count === 0) pool.classes.delete(cls);
     };
+  }
+
+  #isSaturated(atMs: number): boolean {
+    const last = this.#loop;
+    if (atMs - last.atMs < SATURATED.periodMs) return last.isSaturated;
+    const activeMs = this.#activeMs();
+    const isSaturated = activeMs - last.activeMs > SATURATED.share * (atMs - last.atMs);
+    this.#loop = { atMs, activeMs, isSaturated };
+    return isSaturated;
   }
 
   #charged(kind: AttemptKind, cls: string): AttemptKind {

@@ -184,7 +184,7 @@ export class ObjectTurns {
 
   /**
    * Refuses the calls that wait at a former leader, where no probe sees them, and notices a hold
-   * that has ended without a turn.
+   * that has ended without a turn, or a running call that makes no progress.
    */
   check(): void {
     for (const claim of this.#waiting) {
@@ -193,6 +193,7 @@ export class ObjectTurns {
       if (failure === undefined) break;
       this.#sendAway(claim, failure);
     }
+    if (this.#running !== undefined) this.#overtake(this.#running);
     this.advance();
   }
 
@@ -206,6 +207,22 @@ export class ObjectTurns {
       return claim && { claim, holder };
     }
     return undefined;
+  }
+
+  /**
+   * Queues the running call again if it is passed over at its runner's window, where it would keep
+   * the newer calls of the object waiting until its caller leaves.
+   */
+  #overtake({ claim, turn }: { readonly claim: Claim; readonly turn: Turn }): void {
+    const isNewer = ({ room, sinceMs }: Claim): boolean =>
+      room === "plain" && sinceMs > claim.sinceMs;
+    if (claim.room !== "plain" || ![...this.#waiting].some(isNewer)) return;
+    if (claim.request.stepBack?.() !== true) return;
+    (this.#lost ??= new LostCallers()).note(claim.sinceMs, this.#host.time.clock.monotonicMs());
+    this.#startWaiting(claim);
+    this.#line.addOldest(claim);
+    this.#setDeadline(claim);
+    turn.end();
   }
 
   #holder(claim: Claim): Holder | undefined {

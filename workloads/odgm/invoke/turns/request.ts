@@ -45,6 +45,11 @@ export interface TurnRequest {
   readonly refuse: (failure: GrpcFailure) => void;
   /** Called during the turn when a nested call begins to wait for it. */
   readonly hurry?: () => void;
+  /**
+   * Called now and then while a newer call waits. True means that the run has not begun and was
+   * undone, so that the call waits for a turn again.
+   */
+  readonly stepBack?: () => boolean;
 }
 
 /** Returns a name that identifies an object among all objects of this member. */
