@@ -61,6 +61,7 @@ it.each([
   "backups",
   "replacements",
   "erasures",
+  "overload",
   ...SCRIPT_STORIES,
 ])(
   "the story %s keeps the contract",

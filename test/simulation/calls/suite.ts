@@ -9,6 +9,7 @@ import { violationsOf } from "./check/index.ts";
 import { flowViolationsOf } from "./check/workflows.ts";
 import { loadProduct, type Product, type Versions } from "./cluster/product.ts";
 import { replaceGlobals } from "./machine/globals.ts";
+import { overloadPlan, SLOW_PARTS, SURGES } from "./overload/plan.ts";
 import { crashPlan } from "./program/crash-plan.ts";
 import { describeFlows, describeIndexes, describePlan } from "./program/describe.ts";
 import { flowPlan } from "./program/flows.ts";
@@ -32,9 +33,10 @@ const SHARES = {
   backups: [17, 27, 57, 67, 87, 97],
   replacements: [13, 63],
   erasures: [33, 83],
+  overload: [7, 19, 31, 56, 79],
 };
 /** The stories that need the features of this tree. */
-const OWN_STORIES = ["workflows", "indexes", "replacements", "erasures"];
+const OWN_STORIES = ["workflows", "indexes", "replacements", "erasures", "overload"];
 /** Faults with a lower minimum per thousand seeds. Most stories leave out `cancel`. */
 const RARE_FAULTS: Readonly<Record<string, number>> = { "clock-restart": 15, cancel: 35 };
 const products = new Map<string, Product>();
@@ -51,6 +53,7 @@ const { ScriptDirector } = await import("./scripts/director.ts");
 const { BackupDirector } = await import("./backups/director.ts");
 const { ReplacementDirector } = await import("./backups/replacements.ts");
 const { ErasureDirector } = await import("./backups/erasures.ts");
+const { OverloadDirector } = await import("./overload/director.ts");
 
 async function productAt(root: string): Promise<Product> {
   const product = products.get(root) ?? (await loadProduct(root));
@@ -142,6 +145,8 @@ async function runSeed(options: SeedOptions): Promise<SeedReport> {
   if (story === "indexes") return runIndexes(seed, traceAll);
   const versions = { own, first: sources === undefined ? own : await productAt(sources) };
   if (story === "crashes") return runStory(CrashDirector, versions, crashPlan(seed), traceAll);
+  if (story === "overload")
+    return runStory(OverloadDirector, versions, overloadPlan(seed), traceAll);
   if (story === "replacements" || story === "erasures") {
     const Director = story === "erasures" ? ErasureDirector : ReplacementDirector;
     return runStory(Director, versions, objectsPlan(seed), traceAll);
@@ -178,8 +183,9 @@ async function runSeed(options: SeedOptions): Promise<SeedReport> {
 
 /** The simulation for the runner. Loading it takes over the timers and sockets of its process. */
 export const suite: Suite = {
-  faultsPerThousand: Object.fromEntries(
-    [...FAULT_KINDS, "bad-call"].map((kind) => [kind, RARE_FAULTS[kind] ?? 50]),
-  ),
+  faultsPerThousand: Object.fromEntries([
+    ...[...FAULT_KINDS, "bad-call"].map((kind) => [kind, RARE_FAULTS[kind] ?? 50] as const),
+    ...[...SURGES, ...SLOW_PARTS].map((kind) => [kind, 5] as const),
+  ]),
   runSeed,
 };

@@ -1,11 +1,13 @@
 // The simulation of the object data grid. Of nine seeds two are whole Raft shard groups, one is an
-// Mst partition on its shards, four are the Raft core alone and two are the Mst core alone.
+// Mst partition on its shards, four are the Raft core alone and two are the Mst core alone. Every
+// 36th seed is a grid that begins with slow disks, instead of a Raft core.
 import { errorMessage } from "#api/base/index.ts";
 
 import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
 import type { ClientBug } from "./clients.ts";
 import { runMstGrid } from "./grid/mst-grid.ts";
 import { runGrid } from "./grid/run.ts";
+import { runSlowDisks } from "./grid/slow-disks.ts";
 import { runMst } from "./mst.ts";
 import { runRaft } from "./raft.ts";
 import { Recorder } from "./recorder.ts";
@@ -29,6 +31,8 @@ export async function simulate(options: SeedOptions): Promise<SeedReport> {
   try {
     const share = seed % 9;
     if (share === 0 || share === 3) violations.push(...(await runGrid(given, recorder)));
+    else if (seed % 36 === 7 && bug === undefined)
+      violations.push(...(await runSlowDisks(seed, recorder)));
     else if (share === 5) violations.push(...(await runMstGrid(seed, recorder)));
     else if (share === 2 || share === 8) runMst(given, recorder);
     else violations.push(...runRaft({ ...given, ...(bug === undefined ? {} : { bug }) }, recorder));
@@ -56,6 +60,8 @@ export const suite: Suite = {
     "full-disk": 40,
     "slow-disk": 40,
     "hung-disk": 10,
+    "leader-hangs": 5,
+    "slow-election": 5,
     "sync-fails": 6,
     "clock-jump": 40,
     members: 6,

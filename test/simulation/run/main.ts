@@ -5,6 +5,7 @@ import { Command, InvalidArgumentError } from "commander";
 
 import { sourcesAt } from "#test/support/release-at.ts";
 
+import { OLD_RULES } from "./old-rules.ts";
 import { REGRESSION_SEEDS } from "./regressions.ts";
 import { runSeeds, type RunResult } from "./runner.ts";
 import { loadSuite, SUITES, type SeedReport } from "./suite.ts";
@@ -60,6 +61,18 @@ const tree =
   flags.release === undefined
     ? {}
     : { sources: await sourcesAt(flags.release), upgrades: flags.upgrade };
+const oldRule = OLD_RULES[name]?.find(({ id }) => id === flags.bug);
+const bug = oldRule === undefined ? flags.bug : undefined;
+if (name === "calls" && bug !== undefined) {
+  command.error(`no such bug; there are: ${OLD_RULES[name]?.map(({ id }) => id).join(", ")}`);
+}
+if (oldRule !== undefined) {
+  // The workers inherit both variables.
+  const hook = import.meta.resolve("#hack/mutants/hook.mjs");
+  process.env["OAAS_MUTANT"] = JSON.stringify(oldRule);
+  process.env["NODE_OPTIONS"] = `${process.env["NODE_OPTIONS"] ?? ""} --import ${hook}`;
+  await import(hook);
+}
 
 /** Returns the arguments that follow the seed in the command that reruns it. */
 function rest(): string {
@@ -76,7 +89,7 @@ function tell(report: SeedReport): void {
 }
 
 async function one(seed: number): Promise<number> {
-  const { steps, bug, trace } = flags;
+  const { steps, trace } = flags;
   const suite = await loadSuite(name);
   const report = await suite.runSeed({
     seed,
@@ -95,7 +108,7 @@ async function one(seed: number): Promise<number> {
 }
 
 async function many(): Promise<number> {
-  const { start, seeds, steps, bug, workers } = flags;
+  const { start, seeds, steps, workers } = flags;
   let done = 0;
   let toldAtMs = performance.now();
   const result = await runSeeds({

@@ -23,6 +23,8 @@ type Changes = readonly (readonly [string, StoreItem | undefined])[];
 export class Disk implements Store {
   /** The pins that are not released. A crash ends them. */
   readonly pins = new Set<StorePin>();
+  /** Set by a fault: the time that is added to each sync. */
+  slowMs = 0;
   readonly #kernel: Kernel;
   readonly #syncMs: number;
   readonly #items = new SortedMap<StoreItem>();
@@ -54,7 +56,7 @@ export class Disk implements Store {
   commit(writes: readonly StoreWrite[], { sync = true }: CommitOptions = {}): Promise<void> {
     const kernel = this.#kernel;
     this.#queued.push(writes.map((write) => [byteText(write.key), itemOf(write)]));
-    const takesMs = sync ? kernel.between(0.2, this.#syncMs) : 0.01;
+    const takesMs = sync ? kernel.between(0.2, this.#syncMs) + this.slowMs : 0.01;
     this.#freeAtMs = Math.max(this.#freeAtMs, kernel.nowMs) + takesMs;
     return new Promise((resolve) => {
       kernel.at(this.#freeAtMs, kernel.current, () => {

@@ -84,7 +84,9 @@ function replaceTime(): void {
     const { nowMs, current } = machine().kernel;
     return EPOCH_MS + Math.floor(nowMs) + current.clockErrorMs;
   };
-  performance.now = () => machine().kernel.nowMs;
+  performance.now = () => machine().kernel.ownMs;
+  const eventLoopUtilization = () => ({ active: machine().kernel.current.activeMs });
+  Object.assign(performance, { eventLoopUtilization });
 }
 
 function delay(ms: number, value: unknown, signal: AbortSignal | undefined): Promise<unknown> {

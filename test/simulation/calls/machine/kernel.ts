@@ -18,6 +18,9 @@ export class Process {
   isAlive = true;
   /** The process's tasks wait until this time, as under SIGSTOP. */
   pausedUntilMs = 0;
+  /** The end of the computation that the process has begun, and the length of all of them. */
+  busyUntilMs = 0;
+  activeMs = 0;
   /** How far the process's system clock is ahead. */
   clockErrorMs = 0;
   /**
@@ -76,6 +79,19 @@ export class Kernel {
 
   sleep(ms: number): Promise<void> {
     return new Promise((resolve) => this.after(ms, resolve));
+  }
+
+  /** The time of the current process, which is ahead while it computes. */
+  get ownMs(): number {
+    return Math.max(this.nowMs, this.current.busyUntilMs);
+  }
+
+  /** Keeps the thread of the current process busy. */
+  compute(ms: number): void {
+    const { current } = this;
+    current.busyUntilMs = this.ownMs + ms;
+    current.activeMs += ms;
+    current.pausedUntilMs = Math.max(current.pausedUntilMs, current.busyUntilMs);
   }
 
   /** A random number in the range. */

@@ -15,6 +15,8 @@ export class Socket extends EventEmitter {
   writable = true;
   destroyed = false;
   peer: Socket | undefined;
+  /** Set at the server's end. Each connection comes from an address of its own. */
+  remoteAddress: string | undefined;
   /** Set by a fault. All data that this end writes is then lost. */
   isMuted = false;
   readonly #kernel: Kernel;
@@ -91,6 +93,7 @@ export class Socket extends EventEmitter {
     const delayMs = kernel.between(0.1, kernel.rng.next() < SLOW_SHARE ? SLOW_MS : 0.6);
     const leavesAtMs = Math.max(
       kernel.nowMs,
+      owner.busyUntilMs,
       cutUntil(owner, peer.owner),
       cutUntil(peer.owner, owner),
     );
@@ -144,7 +147,8 @@ export class Network {
     }
     const server = new Socket(kernel, listener.owner);
     [client.peer, server.peer] = [server, client];
-    this.#connections.push({ client, server });
+    const count = this.#connections.push({ client, server });
+    server.remoteAddress = `10.0.${count >> 8}.${count & 255}`;
     server.on("data", () => this.#lastClients.set(server.owner, client.owner));
     kernel.after(0, () => client.emit("connect"));
     client.send(() => listener.server.emit("connection", server));

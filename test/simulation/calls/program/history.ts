@@ -3,6 +3,7 @@
 // A path names a call as its author sees it. "3" is a client's call of program 3, and "3/4" its
 // nested call of program 4. "3/4@17" has a timestamp in its argument. "r9>5" is the send or alarm
 // of program 5 that run 9 has made.
+import type { OverloadPlan } from "../overload/plan.ts";
 import type { Call, Fault } from "./plan.ts";
 
 /** An error as a method or a client has seen it. */
@@ -91,7 +92,7 @@ export class History {
   readonly queries: string[] = [];
   /** Each fault names an object whose pods it has hit. */
   readonly faults: (Span & {
-    readonly kind: Fault["kind"] | "bad-call";
+    readonly kind: Fault["kind"] | "bad-call" | OverloadPlan["plot"];
     readonly object: number;
   })[] = [];
   /** When an object first ran on another member. Raft also hands over without a fault. */

@@ -1,9 +1,6 @@
 // A whole site of a Raft grid fails, and the others must go on writing.
-import type { GroupId } from "#workloads/core/grid/raft/index.ts";
-
 import type { GridStage } from "../grid/grid.ts";
-import type { Machine } from "../grid/machine.ts";
-import { writeOf } from "../grid/shard-calls.ts";
+import { expectProgress } from "../grid/progress.ts";
 import type { SiteMap } from "./site-map.ts";
 
 /**
@@ -14,7 +11,6 @@ import type { SiteMap } from "./site-map.ts";
 export type Outage = "site-cut" | "site-stopped" | "site-lost";
 
 const RESUME_MS = 5_000;
-const PROBE_EVERY_MS = 100;
 
 /** Begins an outage and returns a function that ends it. */
 export function beginOutage(
@@ -39,29 +35,5 @@ export function beginOutage(
 
 /** Passes time until the remaining sites have acknowledged a write to every group. */
 export async function expectWrites(stage: GridStage, map: SiteMap): Promise<void> {
-  const { world, operator } = stage;
-  const startMs = world.nowMs;
-  const waiting = new Set(operator.plan.groups.map(({ number }) => number));
-  while (waiting.size > 0 && world.nowMs - startMs < RESUME_MS) {
-    const remaining = stage.machines().filter(({ member }) => map.siteOf(member) !== map.cutOff);
-    for (const machine of remaining) probe(machine, waiting);
-    await world.pass(PROBE_EVERY_MS, () => waiting.size === 0);
-  }
-  stage.trace(`writes paused for ${Math.round(world.nowMs - startMs)} ms`);
-  if (waiting.size === 0) return;
-  stage.violation(`site loss: no write to group ${[...waiting].join(", ")} in ${RESUME_MS} ms`);
-}
-
-/** Writes to each waiting group that the machine leads, and removes those that acknowledge it. */
-function probe({ loop, process }: Machine, waiting: Set<GroupId>): void {
-  const write = writeOf({ id: "probe", input: { kind: "write", value: "p" } }, 0);
-  for (const group of waiting) {
-    const shard = process?.shards.get(group);
-    if (shard?.lead.kind !== "here") continue;
-    loop?.arrive(() => {
-      shard.write(write, { mayGrow: true, view: false }, ({ kind }) => {
-        if (kind === "done") waiting.delete(group);
-      });
-    });
-  }
+  await expectProgress(stage, RESUME_MS, ({ member }) => map.siteOf(member) !== map.cutOff);
 }
