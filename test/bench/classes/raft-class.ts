@@ -33,13 +33,19 @@ const MEMBERS = ["leader", "follower 1", "follower 2"];
 const RULE = "'customers' in caller.claims.groups";
 const AUDIENCE = "shop";
 
+/** Another class than the counter, and the Service through which its runner reaches the members. */
+interface Variant {
+  readonly source: string;
+  readonly serviceOf: (members: readonly string[]) => Promise<string>;
+}
+
 /**
  * Runs the programs as their images do. Without `login` it uses no TLS, like the Restate cluster.
  * With it, the class has a rule and a table, and the programs use mutual TLS, which a rule needs.
  * `clearAll` ends the members.
  */
 export const oursOnRaft =
-  ({ name, root, env, login }: Ours): Start =>
+  ({ name, root, env, login }: Ours, variant?: Variant): Start =>
   async (folder, started) => {
     const [port = 0, runnerPort = 0] = await freePorts(2);
     const base = `/api/class/${COLLECTION}/objects`;
@@ -52,7 +58,8 @@ export const oursOnRaft =
     ];
     const [gatewayProgram, runnerProgram] = [await programOf("gateway"), await programOf("runner")];
     const main = await bundle("odgm", root);
-    const source = login === undefined ? OUR_COUNTER_WITH_ORDER : OUR_COUNTER_WITH_ROWS;
+    const counter = login === undefined ? OUR_COUNTER_WITH_ORDER : OUR_COUNTER_WITH_ROWS;
+    const source = variant?.source ?? counter;
     const { methods } = await checkSource(source, "counter.ts", join(folder, "class.mjs"));
     await stop();
     const url = `http://127.0.0.1:${runnerPort}`;
@@ -80,7 +87,8 @@ export const oursOnRaft =
     for (const [ordinal, role] of MEMBERS.entries())
       server.include(role, grid.pod(ordinal).odgm.pid);
 
-    const odgmService = grid.pod(0).odgm.at("grpc");
+    const members = grid.pods.map(({ odgm }) => odgm.at("grpc"));
+    const odgmService = (await variant?.serviceOf(members)) ?? grid.pod(0).odgm.at("grpc");
     const config = { host: "127.0.0.1", port: runnerPort, odgmService, class: COLLECTION };
     const runnerEnv = { ...inherited, ...renderFunctionEnv(config), [RUNNER_ENV.gateway]: gateway };
     server.spawn("runner", [...runnerProgram, "serve", folder], folder, runnerEnv);

@@ -11,9 +11,18 @@ import { waitUntil } from "#test/support/wait.ts";
  * `add` increments a counter, `steps` does so after three steps, `post` after adding a row, and
  * `read` only reads it. These return its value. `order` is a workflow of three steps, each of which
  * uses the previous result. `nested` is a workflow that calls `add` three times. Both return 45
- * under their loads.
+ * under their loads. The last three belong to the class of the benchmark `overload`.
  */
-export type CounterMethod = "add" | "steps" | "post" | "read" | "order" | "nested";
+export type CounterMethod =
+  | "add"
+  | "steps"
+  | "post"
+  | "read"
+  | "order"
+  | "nested"
+  | "work"
+  | "spread"
+  | "runs";
 
 /** A process of a server. The figures of processes with the same name are added up. */
 export interface NamedProcess {

@@ -196,11 +196,7 @@ export const workerdWith =
 /** The counter class in workerd. */
 export const startWorkerd: Start = workerdWith(WORKER, "Counter");
 
-function restateService(port: number): string {
-  const sdk = pathToFileURL(peers.resolve("@restatedev/restate-sdk")).href;
-  return `import { createServer } from "node:http2";
-import * as restate from ${JSON.stringify(sdk)};
-
+const RESTATE_COUNTER = `
 const read = async (context) => (await context.get("count")) ?? 0;
 const add = async (context) => {
   const count = (await read(context)) + 1;
@@ -221,6 +217,14 @@ const services = [
   restate.object({ name: "Counter", handlers }),
   restate.workflow({ name: "Order", handlers: { run } }),
 ];
+`;
+
+/** `services` is source text that defines a variable of that name. */
+function restateService(port: number, services: string): string {
+  const sdk = pathToFileURL(peers.resolve("@restatedev/restate-sdk")).href;
+  return `import { createServer } from "node:http2";
+import * as restate from ${JSON.stringify(sdk)};
+${services}
 createServer(restate.createEndpointHandler({ services })).listen(${port}, "127.0.0.1");
 `;
 }
@@ -254,7 +258,7 @@ type RestatePorts = Readonly<Record<"node" | "ingress" | "admin", number>>;
  * `partitions` applies to a cluster.
  */
 export const restateWith =
-  (count: number, partitions = 1): Start =>
+  (count: number, partitions = 1, services = RESTATE_COUNTER): Start =>
   async (folder, started) => {
     const [service = 0, ...ports] = await freePorts(1 + 3 * count);
     const nodes = Array.from({ length: count }, (_, at): RestatePorts => {
@@ -274,7 +278,7 @@ export const restateWith =
       await writeFiles(folder, { [file]: restateConfig(nodes, own, partitions) });
       server.spawn("servers", [program, "--config-file", file], folder, env);
     }
-    await writeFiles(folder, { "service.mjs": restateService(service) });
+    await writeFiles(folder, { "service.mjs": restateService(service, services) });
     server.spawn("service", [process.execPath, "service.mjs"], folder, env);
     await server.waitFor(`http://127.0.0.1:${admin}/deployments`, {
       method: "POST",
