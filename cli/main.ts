@@ -3,7 +3,7 @@
 import { Command, InvalidArgumentError } from "commander";
 
 import { VERSION } from "#api/base/index.ts";
-import { endProcess } from "#api/node/exit.ts";
+import { endProcess, endWhenIdle } from "#api/node/exit.ts";
 
 import { addCallCommands } from "./calls/commands.ts";
 import { withTarget } from "./calls/gateway-command.ts";
@@ -34,6 +34,7 @@ export async function runOaas(args: readonly string[], programOf: ProgramOf): Pr
       );
     }
     await oaasCommands(programOf).parseAsync(args, { from: "user" });
+    endWhenIdle();
   } catch (cause: unknown) {
     if (!(cause instanceof Problem)) throw cause;
     process.stderr.write(`error: ${cause.message}\n  ${cause.advice}\n`);

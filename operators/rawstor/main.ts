@@ -1,5 +1,5 @@
 // Entry point of the rawstor operator: reads options, handles signals and sets the exit code.
-import { endProcess } from "#api/node/exit.ts";
+import { endWhenIdle } from "#api/node/exit.ts";
 import { createJsonLogger, exportSpans, runOperator } from "#controllers/runtime/index.ts";
 
 import { start } from "./controllers.ts";
@@ -16,6 +16,6 @@ for (const signal of ["SIGTERM", "SIGINT"] as const) {
   });
 }
 const flushSpans = await exportSpans(TRACING, log);
-const code = await runOperator({ name: NAME, options, log, signal: stop.signal, start });
+process.exitCode = await runOperator({ name: NAME, options, log, signal: stop.signal, start });
 await flushSpans();
-endProcess(code);
+endWhenIdle(1_000);

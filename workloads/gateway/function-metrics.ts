@@ -42,9 +42,9 @@ export class RunningCall {
     else this.#end(this.#isInvocation ? outcomeOfResponse(response) : "ok", seconds);
   }
 
-  /** Records a cancellation. It counts as an error only if the call was shed, or was late. */
-  left(seconds: number, isShed = false): void {
-    if (isShed || this.#isOver(seconds)) this.#end("system_error", seconds);
+  /** Records a cancellation. It counts as an error only if the call had exceeded its goal. */
+  left(seconds: number): void {
+    if (this.#isOver(seconds)) this.#end("system_error", seconds);
     else this.#series.inFlight -= 1;
   }
 

@@ -4,7 +4,7 @@ import { hostname } from "node:os";
 import { Command, InvalidArgumentError } from "commander";
 
 import { ANY_HOST, errorMessage } from "#api/base/index.ts";
-import { endProcess } from "#api/node/exit.ts";
+import { endProcess, endWhenIdle } from "#api/node/exit.ts";
 import { mdsPorts } from "#api/workload/rawstor/mds.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
@@ -82,6 +82,7 @@ command
     process.exitCode = await reconstruct(own.optsWithGlobals<ReconstructFlags>());
   });
 await command.parseAsync();
+endWhenIdle();
 
 async function serve(config: MdsConfig): Promise<void> {
   const log = createLogger({ service: "mds", level: "info", format: isInPod ? "json" : "plain" });

@@ -2,7 +2,7 @@
 // 3 = the data folder cannot be used, 4 = the store failed while running, 5 = a restore was
 // refused.
 import { errorMessage, errorReasons, VERSION } from "#api/base/index.ts";
-import { endProcess } from "#api/node/exit.ts";
+import { endProcess, endWhenIdle } from "#api/node/exit.ts";
 import { BACKUP_REFUSED_CODE, renderReport } from "#api/workload/oaas/programs/backup.ts";
 import { disablePretenuring } from "#workloads/platform/functions/index.ts";
 import { createLogger, exitOnSignal, silentLogger } from "#workloads/platform/index.ts";
@@ -32,6 +32,7 @@ if (commandLine.kind === "exit") {
     process.stderr.write(`error: ${errorMessage(cause)}\n`);
     process.exitCode = cause instanceof DataDirError ? 3 : 1;
   }
+  endWhenIdle();
 } else if (commandLine.kind === "job") {
   const { LOG_FORMAT: format } = process.env;
   const log = createLogger({

@@ -3,6 +3,7 @@
 import { writeFileSync } from "node:fs";
 
 import { errorReasons } from "#api/base/index.ts";
+import { endWhenIdle } from "#api/node/exit.ts";
 import { NBD_COMMAND } from "#api/workload/rawstor/nbd.ts";
 import type { OstConfig } from "#api/workload/rawstor/ost.ts";
 import {
@@ -62,5 +63,6 @@ async function run(config: OstConfig): Promise<void> {
     process.exitCode =
       cause instanceof DiskRefusedError ? ostExitCodes[cause.reason] : ostExitCodes.Crash;
     if (inPod) writeFileSync(TERMINATION_LOG, message, { flag: "a" });
+    endWhenIdle(5_000);
   }
 }

@@ -31,8 +31,8 @@ export type Targets =
 export interface CallWatch {
   /** Called when the caller gets the final answer: the fault if defined, else the response. */
   answered(fault: CallFault | undefined, response: Uint8Array, seconds: number): void;
-  /** Called when the caller cancels. `isShed` is true if the call was waiting for a busy pod. */
-  left(seconds: number, isShed: boolean): void;
+  /** Called when the caller cancels before the final answer. */
+  left(seconds: number): void;
 }
 
 /** The dependencies and settings of a dispatcher. */
