@@ -130,10 +130,8 @@ async function withRetries(
   transport.retries.noteCall();
   for (let retries = 0; ; retries += 1) {
     const outcome = await transport.attempt(request, signal);
-    if (outcome.kind === "answer") {
-      transport.retries.noteAnswer();
-      return outcome;
-    }
+    if (outcome.kind === "answer" || !isTemporary(outcome.fault)) transport.retries.noteAnswer();
+    if (outcome.kind === "answer") return outcome;
     const { fault } = outcome;
     if (fault.status === 401 && mayRenew) {
       mayRenew = false;

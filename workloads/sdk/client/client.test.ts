@@ -281,18 +281,22 @@ it("spaces out the retries of an overloaded server, but makes one at the end of 
   expect(await settled(calls)).toEqual(Array(2_000).fill(1));
 });
 
-it("keeps a server busy whose queue holds only a part of a burst", async () => {
-  let waiting = 0;
-  const fetch = async (): Promise<Response> => {
-    if (waiting >= 256) return refusal(503, "OVERLOADED", { "retry-after": "1" });
-    waiting += 1;
-    await new Promise((resolve) => setTimeout(resolve, 1_000));
-    waiting -= 1;
-    return typed('{"value":1}');
-  };
-  const { account } = setUp([], { fetch });
-  let answers = 0;
-  for (let call = 0; call < 5_000; call += 1) void account.recent().then(() => (answers += 1));
-  await jest.advanceTimersByTimeAsync(25_000);
-  expect(answers).toBe(5_000);
-});
+it.each([200, 409])(
+  "keeps a server busy that queues a part of a burst, and answers %d",
+  async (status) => {
+    let waiting = 0;
+    const fetch = async (): Promise<Response> => {
+      if (waiting >= 256) return refusal(503, "OVERLOADED", { "retry-after": "1" });
+      waiting += 1;
+      await new Promise((resolve) => setTimeout(resolve, 1_000));
+      waiting -= 1;
+      return status === 200 ? typed('{"value":1}') : refusal(status, "APP_ERROR");
+    };
+    const { account } = setUp([], { fetch });
+    let answers = 0;
+    const count = (): number => (answers += 1);
+    for (let call = 0; call < 5_000; call += 1) void account.recent().then(count, count);
+    await jest.advanceTimersByTimeAsync(25_000);
+    expect(answers).toBe(5_000);
+  },
+);
