@@ -54,8 +54,8 @@ export const OLD_RULES: Readonly<Record<string, readonly OldRule[]>> = {
       id: "oldest-caller-first",
       breaks: "In a crowd, each caller has its turn just before it leaves.",
       file: QUEUE,
-      find: "this.#lost.isRecent(nowMs) ?",
-      replace: "false ?",
+      find: "if (!this.#lost.isRecent(nowMs))",
+      replace: "if (true)",
     },
     {
       id: "old-call-keeps-its-object",

@@ -25,9 +25,7 @@ it.each([
   ["in order again a second later", "a1- a2 a3", 1_500, 2_500, "a2 a3"],
   ["in order after a caller has left at once", "a1- a2 a3", 50, 60, "a2 a3"],
   ["the other callers in order", "a1- a2 a3 b4 b5", 1_500, 1_600, "a3 b4 a2 b5"],
-  ["new callers first while others give up", "a1- b2 c1510 d1520", 1_500, 1_600, "d1520 c1510 b2"],
-  ["a caller twice before old ones", "a1- b2 c1510 c1520", 1_500, 1_600, "c1510 c1520 b2"],
-  ["new callers last a second later", "a1- b2 c2510 d2520", 1_500, 2_600, "b2 c2510 d2520"],
+  ["a few callers in turn, old or not", "a1- b2 c1510 c1520 b3", 1_500, 1_600, "b2 c1510 b3 c1520"],
   ["stored calls last and in order", "s1- s2 s3 a4", 1_500, 1_600, "a4 s2 s3"],
   [
     "a stored call in eight",
@@ -50,4 +48,30 @@ it("lets an old call step back only while callers give up", () => {
   queue.add(lost, 0);
   queue.withdraw(lost, 1_500);
   expect(stepBack()).toEqual([true, false, false]);
+});
+
+/** A hundred lanes with one call each, of which the first was given up at 1,500 ms. */
+function crowded(): WindowQueue<{ lane: string; sinceMs: number }> {
+  const queue = new WindowQueue<{ lane: string; sinceMs: number }>();
+  const crowd = Array.from({ length: 100 }, (_, at) => ({ lane: `c${at}`, sinceMs: at }));
+  for (const call of crowd) queue.add(call, call.sinceMs);
+  for (const call of crowd.slice(0, 1)) queue.withdraw(call, 1_500);
+  return queue;
+}
+
+it("serves the latest of a crowd while callers give up, and then in order again", () => {
+  const queue = crowded();
+  const take = (count: number, nowMs = 1_500) =>
+    Array.from({ length: count }, () => queue.take(nowMs)?.lane);
+  expect([take(16).at(0), ...take(2)]).toEqual(["c84", "c83", "c82"]);
+  queue.add({ lane: "late", sinceMs: 0 }, 1_500);
+  queue.add({ lane: "c1", sinceMs: 1_500 }, 1_500);
+  expect([...take(1), ...take(2, 2_500)]).toEqual(["c1", "late", "c2"]);
+});
+
+it("lets no heavy caller keep a crowd from its turns", () => {
+  const queue = crowded();
+  for (let call = 0; call < 500; call += 1) queue.add({ lane: "heavy", sinceMs: 1_500 }, 1_500);
+  const served = Array.from({ length: 200 }, () => queue.take(1_500)?.lane);
+  expect(new Set(served).size).toBe(100);
 });
