@@ -37,6 +37,8 @@ export interface ServerOptions {
  * their socket is full, and then retry on a new connection.
  */
 const STALLED_SECONDS = 5;
+/** TCP probes an idle client after this time, and gives a lost machine up ten seconds later. */
+const TCP = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 15_000 };
 
 /** The server of the Rawstor protocol. It listens until `close`. */
 export class OstServer {
@@ -55,7 +57,7 @@ export class OstServer {
 
   private constructor(options: ServerOptions) {
     this.#options = options;
-    this.#server = createServer({ noDelay: true, keepAlive: true }, (socket) => {
+    this.#server = createServer(TCP, (socket) => {
       this.#accept(socket);
     });
     this.#watch = setInterval(() => {
