@@ -288,7 +288,7 @@ spec:
             runbook_url: docs/runbooks/storage-full.md
         - alert: OaasOverloaded
           expr: |
-            sum by (namespace, class, function) (rate(odgm_calls_shed_total[5m])) > 1
+            sum by (namespace, class, function) (rate(oaas_function_shed_total[5m])) > 1
           for: 10m
           labels:
             severity: warning

@@ -98,6 +98,14 @@ it.each([
   expect((await conditionAfter(ROUND_MS))?.reason).toBe(reason);
 });
 
+it("reports an overload at a gateway only while that reports it", async () => {
+  const overloaded = [{ namespace: "shop", collection: "shop.Cart", function: "tax" }];
+  answers = { a: { ...report(0, 9), overloaded } };
+  expect(await conditionAfter(ROUND_MS)).toMatchObject({ status: "True", reason: "Overloaded" });
+  answers = { a: new Error("no answer") };
+  expect(await conditionAfter(ROUND_MS)).toBeUndefined();
+});
+
 it("polls slowly, and wakes only a runtime whose faults change", async () => {
   const { passes, askRuns } = operator;
   passes.mockClear();

@@ -10,7 +10,7 @@ import type { RunsReport } from "#api/workload/oaas/programs/gateway-runs.ts";
 import { parseRunsReport, RUNS_PATH } from "#api/workload/oaas/programs/gateway-runs.ts";
 import { GATEWAY_PORTS } from "#api/workload/oaas/programs/gateway.ts";
 import { RUNTIMES } from "#controllers/class-runtime/observe.ts";
-import type { GatewayFaults } from "#controllers/class-runtime/plan/observed.ts";
+import type { GatewayFaults, GatewayOverload } from "#controllers/class-runtime/plan/observed.ts";
 import { readySinceMs } from "#controllers/class-runtime/status/workload.ts";
 import { failingCallsOf, judgeRuns, type CountedRuns } from "#controllers/objects/index.ts";
 import type { CacheView, ObjectKey, Timers } from "#controllers/runtime/index.ts";
@@ -49,6 +49,8 @@ export class GatewayRuns {
   readonly #reports = new Map<string, RunsReport & { readonly round: number }>();
   /** By `namespace/class`; undefined until the first round has ended. */
   #faults: ReadonlyMap<string, readonly FailingFunction[]> | undefined;
+  /** Likewise, from the reports of the latest round alone. */
+  #overloads: ReadonlyMap<string, GatewayOverload> = new Map();
   /** The ready pods that gave no answer in the last round, which the log already names. */
   #silent: readonly string[] = [];
 
@@ -60,7 +62,9 @@ export class GatewayRuns {
 
   faults(namespace: string, cls: string): GatewayFaults {
     if (this.#faults === undefined) return "unknown";
-    return this.#faults.get(`${namespace}/${cls}`) ?? [];
+    const key = `${namespace}/${cls}`;
+    const overload = this.#overloads.get(key);
+    return [...(this.#faults.get(key) ?? []), ...(overload === undefined ? [] : [overload])];
   }
 
   /** Polls until the signal aborts, and wakes the runtimes whose faults change. */
@@ -68,7 +72,7 @@ export class GatewayRuns {
     await Promise.race([this.#view.whenSynced(), whenAborted(signal)]);
     for (let round = 0; !signal.aborted; round += 1) {
       await this.#collect(round);
-      this.#judge(wake);
+      this.#judge(wake, round);
       await sleep(this.#options.timers, POLL_MS, signal);
     }
     this.#reports.clear();
@@ -101,8 +105,9 @@ export class GatewayRuns {
     }
   }
 
-  #judge(wake: (key: ObjectKey) => void): void {
-    const earlier = this.#faults;
+  #judge(wake: (key: ObjectKey) => void, round: number): void {
+    const [earlier, overloads] = [this.#faults, this.#overloads];
+    this.#overloads = overloadsOf([...this.#reports.values()].filter((one) => one.round === round));
     const runs = [...runsByClass([...this.#reports.values()])];
     this.#faults = new Map(runs.map(([key, own]) => [key, judgeRuns(own, earlier?.get(key))]));
     for (const runtime of this.#view.reader.list(RUNTIMES)) {
@@ -110,7 +115,8 @@ export class GatewayRuns {
       const key = `${namespace}/${runtime.spec.class}`;
       const [was, is] = [earlier, this.#faults].map((all) => JSON.stringify(all?.get(key) ?? []));
       const isInherited = earlier === undefined && failingCallsOf(runtime) !== undefined;
-      if (was !== is || isInherited) wake({ namespace, name });
+      const isNews = overloads.get(key)?.message !== this.#overloads.get(key)?.message;
+      if (was !== is || isInherited || isNews) wake({ namespace, name });
     }
   }
 }
@@ -125,4 +131,17 @@ function runsByClass(reports: readonly RunsReport[]): ReadonlyMap<string, readon
     classes.set(`${namespace}/${cls}`, own);
   }
   return classes;
+}
+
+/** One function of each class that has an overloaded one. */
+function overloadsOf(reports: readonly RunsReport[]): ReadonlyMap<string, GatewayOverload> {
+  const all = reports.flatMap(({ overloaded = [] }) => overloaded);
+  return new Map(
+    all
+      .toSorted((a, b) => b.function.localeCompare(a.function))
+      .map(({ namespace, collection: cls, function: name }) => {
+        const message = `calls of ${cls}, such as ${name}, wait for a pod until they are given up`;
+        return [`${namespace}/${cls}`, { reason: "Overloaded", message }];
+      }),
+  );
 }

@@ -3,7 +3,13 @@ import { collectDefaultMetrics, Counter, Gauge, Registry } from "prom-client";
 import { MethodSchema, type Method } from "#api/gen/oaas-stream_pb.ts";
 import { GrpcCode, type CallFault } from "#workloads/core/net/rest/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
-import { Endings, FunctionRuns, LazyMap, type Ending } from "#workloads/platform/metrics/index.ts";
+import {
+  Endings,
+  FunctionRuns,
+  LazyMap,
+  ShedCalls,
+  type Ending,
+} from "#workloads/platform/metrics/index.ts";
 
 import type { CallWatch } from "./calls/options.ts";
 import { FunctionMetrics } from "./function-metrics.ts";
@@ -31,6 +37,7 @@ export interface GaugeSources {
 export class GatewayMetrics {
   readonly registry = new Registry();
   readonly runs = new FunctionRuns(this.registry, { monotonicMs: () => performance.now() });
+  readonly shed = new ShedCalls(this.registry, { monotonicMs: () => performance.now() });
   readonly retries: Counter;
   /** Closed connections, by the limit that the client exceeded; see `FrontOptions`. */
   readonly cuts: Counter;
@@ -138,7 +145,7 @@ export class GatewayMetrics {
         this.#ended(call, route, fault, seconds);
         running?.answered(fault, response, seconds);
       },
-      left: (seconds, isShed) => running?.left(seconds, isShed),
+      left: (seconds) => running?.left(seconds),
     };
   }
 

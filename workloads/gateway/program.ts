@@ -214,6 +214,7 @@ function callSettings(
     onRefusal: ({ namespace, cls }, reason) =>
       metrics.refusals.inc({ namespace, class: cls, reason }),
     runs: metrics.runs,
+    shed: metrics.shed,
     onRetry: () => metrics.retries.inc(),
     onCall: (call) => metrics.begin(call, table && findClass(table, call)),
   };
@@ -292,7 +293,7 @@ export async function startGateway(
           ready,
           functionUse: functions.use,
           rules: () => reportRules(sources.table),
-          runs: () => reportRuns(metrics.runs),
+          runs: () => ({ ...reportRuns(metrics.runs), overloaded: metrics.shed.overloaded() }),
         });
   return {
     port: front.port,

@@ -37,7 +37,14 @@ export interface SeenGateway {
 }
 
 /** The faults of the calls that gateways make straight to functions; unknown until they report. */
-export type GatewayFaults = readonly FailingFunction[] | "unknown";
+export type GatewayFaults = readonly (FailingFunction | GatewayOverload)[] | "unknown";
+
+/** A function whose calls a gateway sheds. That is no fault of a version. */
+export interface GatewayOverload {
+  readonly reason: "Overloaded";
+  readonly revision?: undefined;
+  readonly message: string;
+}
 
 /** Another runtime or collection of the same package and namespace. Its calls skip the rules. */
 export interface Sibling {

@@ -29,8 +29,8 @@ export function currentCallFaults({
   const newest = new Map(oldestFirst.map((one) => [one[LABELS.function], one[HASH_LABEL]]));
   const current = new Set(newest.values());
   const type = conditions.CALLS_FAILING;
-  return (collection?.status?.failingFunctions ?? [])
-    .concat(gatewayFaults === "unknown" ? [] : gatewayFaults)
+  const ofGateways = gatewayFaults === "unknown" ? [] : gatewayFaults;
+  return [...(collection?.status?.failingFunctions ?? []), ...ofGateways]
     .filter(({ revision }) => revision === undefined || current.has(revision))
     .map(({ reason, message }) => ({ type, status: "True", reason, message }));
 }

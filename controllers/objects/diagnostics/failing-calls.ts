@@ -12,8 +12,8 @@ const URGENCY: readonly string[] = [
   REASONS.Crashing,
   REASONS.CallsPaused,
   REASONS.Retrying,
-  REASONS.DeadLetters,
   REASONS.Overloaded,
+  REASONS.DeadLetters,
   REASONS.Unreachable,
 ];
 

@@ -2,6 +2,7 @@
 import { expect, it } from "@jest/globals";
 
 import { judgeGoals } from "#controllers/class-runtime/plan/goals/judge.ts";
+import { regressionOf } from "#controllers/class-runtime/plan/goals/regression.ts";
 
 import { figuresOf, takeSnapshot } from "./figures.ts";
 
@@ -15,10 +16,10 @@ async function figuresWith(rps: { failed: number; shed: number }) {
     labels: { ...OF, function: "add", outcome },
   });
   const answerTo = (query: string) => {
-    if (query.includes("odgm_calls_shed_total")) return rps.shed > 0 ? [sample(rps.shed)] : [];
+    const seconds = query.includes("increase") ? 300 : 1;
+    if (query.includes("shed_total")) return rps.shed > 0 ? [sample(rps.shed * seconds)] : [];
     if (query.includes("over_goal")) return [sample(0)];
     if (!/^sum.*oaas_function_calls_total/.test(query)) return [];
-    const seconds = query.includes("increase") ? 300 : 1;
     return [sample(100 * seconds, "ok"), sample(rps.failed * seconds, "system_error")];
   };
   const { signal } = new AbortController();
@@ -37,5 +38,11 @@ it.each([{ latencyMs: 2_000 }, { availability: 0.99 }])("shed calls miss %j", as
 
 it("counts a shed call once if the gateway has counted it too", async () => {
   const both = await figuresWith({ failed: 200, shed: 200 });
-  expect(both).toEqual(await figuresWith({ failed: 200, shed: 0 }));
+  expect(both).toMatchObject(await figuresWith({ failed: 200, shed: 0 }));
+});
+
+it("does not blame a new version for shed calls", async () => {
+  const seen = await figuresWith({ failed: 0, shed: 200 });
+  const now = { goals: { ...NONE, availability: 0.99 }, seen, pods: 1, newPods: 1, isWarm: true };
+  expect(regressionOf({ throughputRps: "100", failedShare: "0" }, now)).toBeUndefined();
 });

@@ -1,4 +1,4 @@
-// Queries the metrics of all classes from one Prometheus, with 17 queries regardless of the
+// Queries the metrics of all classes from one Prometheus, with 18 queries regardless of the
 // number of classes. A rate spans the last minute, or the last two samples if that minute has fewer
 // than two.
 
@@ -55,6 +55,7 @@ type Figure =
   | "delay"
   | "slow"
   | "shed"
+  | "recentShed"
   | "latency"
   | "inFlight"
   | "recentCalls"
@@ -71,6 +72,7 @@ function queriesOf(cluster: PrometheusLabel | undefined): Readonly<Record<Figure
   const series = (name: string, ...matchers: readonly string[]): string =>
     `${name}{${[...matchers, ...own].join()}}`;
   const calls = series("oaas_function_calls_total");
+  const shed = series("oaas_function_shed_total");
   const cpu = series("container_cpu_usage_seconds_total", OUR_CONTAINERS);
   const memory = series("container_memory_working_set_bytes", OUR_CONTAINERS);
   const byPartition = (name: string): string =>
@@ -87,7 +89,8 @@ function queriesOf(cluster: PrometheusLabel | undefined): Readonly<Record<Figure
     delay: `1000 * max by (${CALL_LABELS}) (${series("oaas_background_delay_seconds")})`,
     calls: `sum by (${CALL_LABELS}, outcome) ${rate(calls)}`,
     slow: `sum by (${CALL_LABELS}) ${rate(series("oaas_function_over_goal_total"))}`,
-    shed: `sum by (${CALL_LABELS}) ${rate(series("odgm_calls_shed_total"))} > 0`,
+    shed: `sum by (${CALL_LABELS}) ${rate(shed)} > 0`,
+    recentShed: `sum by (${CALL_LABELS}) (increase(${shed}[5m])) > 0`,
     latency:
       "1000 * histogram_quantile(0.95, " +
       `sum by (${CALL_LABELS}, le) ${rate(series("oaas_function_duration_seconds_bucket"))})`,
@@ -134,7 +137,8 @@ export function snapshotOf(answers: Answers, atMs: number): Snapshot {
   for (const sample of answers.background) addCall(sample, { backgroundRps: nonNegative(sample) });
   for (const sample of answers.delay) addCall(sample, { backgroundDelayMs: nonNegative(sample) });
   for (const [sample, figures] of availabilities(answers.recentCalls)) addCall(sample, figures);
-  for (const sample of answers.shed) {
+  for (const sample of answers.shed) addCall(sample, { shedRps: sample.value });
+  for (const sample of answers.recentShed) {
     const { class: cls = "", function: name = "" } = sample.labels;
     addCall(sample, withShed(calls.get(classKey(namespaceOf(sample), cls))?.get(name), sample));
   }
@@ -155,16 +159,12 @@ export function snapshotOf(answers: Answers, atMs: number): Snapshot {
   return { atMs, scrapeMs, calls, runs: runsOf(answers), pods, partitions };
 }
 
-/**
- * Counts the calls that data pods have shed as failed. Gateways count only some of them, because
- * they cannot tell whether a call whose caller has left was still waiting.
- */
-function withShed(seen: CallFigures | undefined, { value: shedRps }: Sample): CallFigures {
-  const { failedRps = 0, calls: counted = 0, failures: failed = 0 } = seen ?? {};
-  const failures = Math.max(failed, shedRps * 60);
+/** The availability if the shed calls count as failures. Gateways count only some of them. */
+function withShed(seen: CallFigures | undefined, { value: shed }: Sample): CallFigures {
+  const { calls: counted = 0, failures: failed = 0 } = seen ?? {};
+  const failures = Math.max(failed, shed);
   const calls = counted + failures - failed;
-  const availability = 1 - failures / calls;
-  return { failedRps: Math.max(failedRps, shedRps), calls, failures, availability };
+  return { calls, failures, availability: 1 - failures / calls };
 }
 
 function runsOf(answers: Answers): Snapshot["runs"] {

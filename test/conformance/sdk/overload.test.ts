@@ -50,7 +50,9 @@ const names = (prefix: string, length: number): string[] =>
 async function shed(fn: string): Promise<number> {
   const address = bed.members.grid.pod(0).odgm.at("health");
   const text = await (await fetch(`http://${address}/metrics`)).text();
-  return Number(new RegExp(`^odgm_calls_shed_total.*"${fn}"} (\\d+)$`, "m").exec(text)?.[1] ?? 0);
+  return Number(
+    new RegExp(`^oaas_function_shed_total.*"${fn}"} (\\d+)$`, "m").exec(text)?.[1] ?? 0,
+  );
 }
 
 /** Makes the runner announce the window of a method that computes. */

@@ -224,8 +224,8 @@ export class Guard {
   }
 
   /**
-   * A short name for the client at this address, from which the address cannot be recovered.
-   * Clients that share a name only share their turns.
+   * A short name for the client at this address. Many addresses have the same name, and then share
+   * their turns.
    */
   clientOf(peerAddress: string, forwardedFor: string | undefined): string {
     const network = networkOf(this.#proxies.clientOf(peerAddress, forwardedFor));

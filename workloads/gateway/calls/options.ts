@@ -2,7 +2,7 @@
 import type { Hasher } from "#api/base/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
-import type { FunctionRuns } from "#workloads/platform/metrics/index.ts";
+import type { FunctionRuns, ShedCalls } from "#workloads/platform/metrics/index.ts";
 
 import type { GuardOptions } from "../access/guard.ts";
 import type { Caller } from "../routing/find-class.ts";
@@ -57,6 +57,8 @@ export interface DispatcherOptions extends RetryOptions, GuardOptions {
   ) => string | undefined;
   /** Counts the calls of stateless functions, which no member sees. */
   readonly runs?: Pick<FunctionRuns, "count">;
+  /** Counts those of them that were given up while they waited for a busy pod. */
+  readonly shed?: Pick<ShedCalls, "count">;
   /** A promise that the calls of a class await while it is loading. Only `oaas dev` sets it. */
   readonly loading?: ((cls: string) => Promise<void> | undefined) | undefined;
   /** Called at the start of every call that arrives through a protocol edge. */

@@ -134,8 +134,6 @@ export class CallRun {
   /** The object's new partition, as a member reported it, if our routing table is out of date. */
   #moved: number | undefined;
   #slotMoves = 0;
-  /** Set if the call is given up while it waits for the window of a function. */
-  #isShed = false;
   #ended = false;
 
   constructor(host: RunHost, call: GatewayCall, sink: CallSink, watch?: CallWatch) {
@@ -170,8 +168,8 @@ export class CallRun {
   cancel(): void {
     if (this.#ended) return;
     this.#end();
+    this.#watch?.left(this.#seconds());
     this.#cancelAttempt();
-    this.#watch?.left(this.#seconds(), this.#isShed);
   }
 
   #end(): void {
@@ -240,7 +238,8 @@ export class CallRun {
       : { request, revision: fn.revision, isMethod: false, principal: this.#call.pass?.header };
     const caller = this.#anonymousClient() ?? subject?.principal ?? "";
     const lane = isNested(headers) ? undefined : `${fn.name} ${caller}`;
-    const terms = { ...limits, lane, onShed: () => (this.#isShed = true) };
+    const { shed, log } = this.#host.options;
+    const terms = { ...limits, lane, onShed: () => shed?.count(namespace, cls, fn.name, log) };
     this.#cancelAttempt = this.#host.options.functions.call(
       { url, protocol, confinement, route: fn, method, request, headers, subject, ...terms },
       (result, maybeSent, revision) => {

@@ -219,7 +219,8 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
       route: fn,
       lane: laneOf(job, principal),
       ticket: job.ticket,
-      onShed: () => host.onShed?.(spec.collection, fn.name),
+      // A stored call is not given up, but attempted again.
+      onShed: () => isBackground(job) || host.onShed?.(spec.collection, fn.name),
       subject: fn.external
         ? undefined
         : { request, revision: fn.codeRevision, isMethod: fn.method, principal },

@@ -4,7 +4,13 @@ import { collectDefaultMetrics, Counter, Gauge, Registry } from "prom-client";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { statusName } from "#workloads/platform/index.ts";
 import type { Count, Timing } from "#workloads/platform/metrics/index.ts";
-import { Counts, FunctionRuns, LazyMap, Timings } from "#workloads/platform/metrics/index.ts";
+import {
+  Counts,
+  FunctionRuns,
+  LazyMap,
+  Timings,
+  ShedCalls,
+} from "#workloads/platform/metrics/index.ts";
 
 import { nodeTime } from "../base/timers.ts";
 import type { EventObserver } from "../events/dispatcher.ts";
@@ -13,7 +19,6 @@ import type { GroupObserver } from "../raft/ports.ts";
 import type { HostStats } from "../raft/stats.ts";
 import type { CommitObserver } from "../storage/committer.ts";
 import { CallMetrics } from "./call-metrics.ts";
-import { ShedCalls } from "./shed-calls.ts";
 
 /**
  * The replication lag of a partition. Both fields are absent if the partition has no other

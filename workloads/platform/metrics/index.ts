@@ -5,4 +5,5 @@ export { functionLabelsOf, FunctionRuns } from "./function-runs.ts";
 export type { FunctionRun, RunCrash, RunSubject, Tally } from "./function-runs.ts";
 export { LazyMap } from "./lazy-map.ts";
 export { addMeasured, Counts, Timing, Timings } from "./series.ts";
+export { ShedCalls } from "./shed-calls.ts";
 export type { Count, Line } from "./series.ts";

@@ -8,6 +8,7 @@ const QUIET_MS = 60_000;
 const REPORTED_CALLS = 10;
 
 interface Overload {
+  readonly namespace: string;
   readonly collection: string;
   readonly function: string;
   calls: number;
@@ -27,7 +28,7 @@ export class ShedCalls {
   constructor(registry: Registry, clock: Pick<Clock, "monotonicMs">) {
     this.#clock = clock;
     this.#counter = new Counter({
-      name: "odgm_calls_shed_total",
+      name: "oaas_function_shed_total",
       help: "Calls that waited for their object or for a pod, and were given up before they ran",
       labelNames: ["namespace", "class", "function"],
       registers: [registry],
@@ -36,11 +37,11 @@ export class ShedCalls {
 
   count(namespace: string, collection: string, fn: string, log: Logger): void {
     const labels = { namespace, class: collection, function: fn };
-    const [name, nowMs] = [`${collection}/${fn}`, this.#clock.monotonicMs()];
+    const [name, nowMs] = [`${namespace}/${collection}/${fn}`, this.#clock.monotonicMs()];
     this.#counter.inc(labels);
     let overload = this.#overloads.get(name);
     if (overload === undefined || overload.endsAtMs <= nowMs) {
-      overload = { collection, function: fn, calls: 0, endsAtMs: 0 };
+      overload = { namespace, collection, function: fn, calls: 0, endsAtMs: 0 };
       this.#overloads.set(name, overload);
       log.warn("a function is overloaded: calls are given up before they run", labels);
     }
@@ -49,10 +50,10 @@ export class ShedCalls {
   }
 
   /** The functions that are overloaded now. */
-  overloaded(): Pick<Overload, "collection" | "function">[] {
+  overloaded(): Pick<Overload, "namespace" | "collection" | "function">[] {
     const nowMs = this.#clock.monotonicMs();
     return [...this.#overloads.values()]
       .filter(({ calls, endsAtMs }) => calls >= REPORTED_CALLS && endsAtMs > nowMs)
-      .map(({ collection, function: fn }) => ({ collection, function: fn }));
+      .map(({ namespace, collection, function: fn }) => ({ namespace, collection, function: fn }));
   }
 }

@@ -18,19 +18,31 @@ export interface ReportedRuns {
   readonly crashCause: string;
 }
 
+/** A function with its class, which is the `collection`. */
+export type OverloadedFunction = Readonly<Record<"namespace" | "collection" | "function", string>>;
+
 /** The recent runs of one gateway process. */
 export interface RunsReport {
   /** Tells the processes of one pod apart. It is never compared with a clock. */
   readonly startedAtMs: number;
   readonly versions: readonly ReportedRuns[];
+  /** The functions whose calls are being shed. Older gateways name none. */
+  readonly overloaded?: readonly OverloadedFunction[];
 }
 
 /** Parses a report from a JSON value; undefined if it is malformed. */
 export function parseRunsReport(value: unknown): RunsReport | undefined {
   if (!isRecord(value)) return undefined;
-  const { startedAtMs, versions } = value;
+  const { startedAtMs, versions, overloaded } = value;
   if (typeof startedAtMs !== "number" || !Array.isArray(versions)) return undefined;
-  return versions.every(isReportedRuns) ? { startedAtMs, versions } : undefined;
+  if (!versions.every(isReportedRuns)) return undefined;
+  if (!Array.isArray(overloaded)) return { startedAtMs, versions };
+  return { startedAtMs, versions, overloaded: overloaded.filter(isOverloadedFunction) };
+}
+
+function isOverloadedFunction(value: unknown): value is OverloadedFunction {
+  const names = ["namespace", "collection", "function"];
+  return isRecord(value) && names.every((name) => typeof value[name] === "string");
 }
 
 function isReportedRuns(value: unknown): value is ReportedRuns {

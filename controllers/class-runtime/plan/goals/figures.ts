@@ -9,6 +9,8 @@ export interface CallFigures {
   readonly refusedRps?: number;
   /** Calls per second that ended in a system error, such as a timeout or an unreachable pod. */
   readonly failedRps?: number;
+  /** Calls per second that were given up in a queue. `failedRps` has some of them too. */
+  readonly shedRps?: number;
   /** Calls per second that took longer than the latency goal, including failed ones. */
   readonly slowRps?: number;
   /** 95th percentile of the latency of successful calls. */
@@ -111,6 +113,7 @@ export function sumCalls(parts: readonly CallFigures[]): CallFigures {
     ...total(parts, "okRps"),
     ...total(parts, "refusedRps"),
     ...total(parts, "failedRps"),
+    ...total(parts, "shedRps"),
     ...total(parts, "slowRps"),
     ...total(parts, "inFlight"),
     ...total(parts, "calls"),

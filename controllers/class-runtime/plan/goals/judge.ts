@@ -53,7 +53,9 @@ export function hasGoals(goals: Goals): boolean {
 }
 
 /** Returns one verdict per goal, the worst first; an empty list if there are no goals. */
-export function judgeGoals(goals: Goals, seen: CallFigures, pods: number): readonly Verdict[] {
+export function judgeGoals(goals: Goals, given: CallFigures, pods: number): readonly Verdict[] {
+  // A gateway cannot tell whether a call whose caller has left was shed, so it counts only some.
+  const seen = { ...given, failedRps: Math.max(given.failedRps ?? 0, given.shedRps ?? 0) };
   const { latencyMs, throughputRps, availability, backgroundDelayMs } = goals;
   const verdicts = [
     ...(latencyMs === undefined ? [] : [judgeLatency(latencyMs, seen)]),
@@ -111,7 +113,7 @@ function judgeThroughput(goalRps: number, seen: CallFigures, pods: number): Verd
   const summary = `${formatFigure(served)} calls/s, ${goal}`;
   if (served >= goalRps) return { kind: "Met", factor: goalRps / served, summary };
   if (inFlight === undefined) return { kind: "Unknown", factor: 1, summary };
-  const isQueueing = inFlight > pods * WAITING_PER_POD;
+  const isQueueing = inFlight > pods * WAITING_PER_POD || (seen.shedRps ?? 0) > 0;
   if (!isQueueing) return { kind: "Easy", factor: 0, summary };
   const factor = served === 0 ? 2 : goalRps / served;
   return { kind: "Missed", factor, summary: `${summary}, ${formatFigure(inFlight)} calls wait` };

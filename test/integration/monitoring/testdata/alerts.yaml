@@ -175,9 +175,9 @@ tests:
   - name: a lasting overload, and one that lasts two minutes
     interval: 1m
     input_series:
-      - series: odgm_calls_shed_total{namespace="shop",class="shop.Cart",function="add"}
+      - series: oaas_function_shed_total{namespace="shop",class="shop.Cart",function="add"}
         values: 0+600x20
-      - series: odgm_calls_shed_total{namespace="shop",class="shop.Cart",function="pay"}
+      - series: oaas_function_shed_total{namespace="shop",class="shop.Cart",function="pay"}
         values: 0+600x2 1200x18
     promql_expr_test:
       - expr: count by (alertname, function) (ALERTS{alertstate="firing"})
