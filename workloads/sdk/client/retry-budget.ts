@@ -36,7 +36,8 @@ export class RetryBudget {
         this.#refill = undefined;
       };
       // Longer timers fire at once.
-      const timer = setTimeout(go, signal?.aborted === true ? 0 : Math.min(waitMs, 2 ** 31 - 1));
+      const ms = Math.max(0, Math.min(waitMs, 2 ** 31 - 1));
+      const timer = setTimeout(go, signal?.aborted === true ? 0 : ms);
       signal?.addEventListener("abort", go);
       waiting.push(go);
       this.#refill ??= setInterval(() => this.#give(1), REFILL_MS);
