@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 import { build } from "esbuild";
 
+import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 
 import type { OaaSObject } from "../classes/index.ts";
@@ -58,8 +59,13 @@ const lost = (): Response => {
   throw new TypeError("fetch failed");
 };
 
-beforeEach(() => void jest.useFakeTimers({ doNotFake: ["nextTick", "queueMicrotask"] }));
-afterEach(() => void jest.useRealTimers());
+beforeEach(() => {
+  jest.useFakeTimers({ doNotFake: ["nextTick", "queueMicrotask"] });
+  // The pauses between retries have jitter.
+  const rng = seededRng(1);
+  jest.spyOn(Math, "random").mockImplementation(() => rng.next());
+});
+afterEach(() => void jest.useRealTimers().restoreAllMocks());
 
 it("sends and receives values with their types", async () => {
   const date = '{"value":"2030-01-01T00:00:00.000Z","types":"Date"}';
@@ -296,7 +302,8 @@ it.each([200, 409])(
     let answers = 0;
     const count = (): number => (answers += 1);
     for (let call = 0; call < 5_000; call += 1) void account.recent().then(count, count);
-    await jest.advanceTimersByTimeAsync(25_000);
+    // The work takes 20 s. The last call that was refused pauses for up to 6 s, and then takes 1 s.
+    await jest.advanceTimersByTimeAsync(28_000);
     expect(answers).toBe(5_000);
   },
 );
