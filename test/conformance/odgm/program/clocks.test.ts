@@ -17,7 +17,7 @@ let shop: DurableBed;
 afterEach(() => shop.close());
 afterAll(clearAll);
 
-/** SIGUSR2 switches the error of member 0's system clock on and off. */
+/** SIGUSR2 switches the error of a member's system clock on and off. Member 0 can start with it. */
 function program(startsWrong: boolean) {
   const source = `const now = Date.now;
     let isWrong = ${startsWrong} && process.argv[process.argv.indexOf("--ordinal") + 1] === "0";
@@ -64,3 +64,20 @@ it.each(["Basic", "Mst"] as const)(
     await untilSkews(0, 0, 0);
   },
 );
+
+it("members follow a step of all their clocks only when the API server has it too", async () => {
+  shop = await DurableBed.start({ shardType: "Raft", members: 3, partitions: 1 }, program(false));
+  const pods = [0, 1, 2].map((ordinal) => shop.bed.grid.pod(ordinal));
+  /** Tells every member the API server's time, as the operator does. Returns their skews in hours. */
+  const witness = async (aheadHours: number): Promise<number[]> => {
+    const request = { serverTimeMs: BigInt(Date.now() + aheadHours * HOUR_MS) };
+    const statuses = await Promise.all(pods.map(({ admin }) => admin.getStatus(request, options)));
+    return statuses.map(({ clockSkewMs }) => Math.round(Number(clockSkewMs) / HOUR_MS));
+  };
+  for (const { odgm } of pods) odgm.kill("SIGUSR2");
+  await untilSkews(ERROR_HOURS, ERROR_HOURS, ERROR_HOURS);
+  expect(await witness(0)).toEqual([ERROR_HOURS, ERROR_HOURS, ERROR_HOURS]);
+  const haveFollowed = async (): Promise<boolean> =>
+    (await witness(ERROR_HOURS)).every((hours) => hours === 0);
+  await waitUntil(haveFollowed, eventually("the step being followed"));
+});
