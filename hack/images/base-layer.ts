@@ -22,6 +22,8 @@ const GROUP = "root:x:0:\nnonroot:x:65532:\n";
 const NSSWITCH = "passwd: files\ngroup: files\nhosts: files dns\n";
 /** Libraries that a C library older than 2.34 loads at run time. Absent files are skipped. */
 const NAME_SERVICE = ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2"];
+/** Without it, the dynamic linker finds no library in a folder that ld.so.conf has added. */
+const LINKER_CACHE = "/etc/ld.so.cache";
 
 /**
  * The base layer with the Node and the libraries of `system`, packed into `folder` unless that
@@ -36,13 +38,15 @@ export async function ensureBaseLayer(options: {
   }
   const { system } = options;
   const libraries = await librariesOf(system.nodePath, system);
-  const files = await Promise.all(libraries.map((library) => pathIn(system, library)));
+  const hasCache = await exists(join(system.root, LINKER_CACHE));
+  const copied = hasCache ? [...libraries, LINKER_CACHE] : libraries;
+  const files = await Promise.all(copied.map((file) => pathIn(system, file)));
   const key = await keyOf([system.nodePath, ...files]);
   const path = join(options.folder, `base-${key}.tar`);
   const known = await readStored(path);
   if (known !== undefined) return known;
 
-  const data = await packLayer(await baseEntries(system, libraries));
+  const data = await packLayer(await baseEntries(system, copied));
   const stored = { digest: digestOf(data), path, sizeBytes: data.byteLength };
   await mkdir(options.folder, { recursive: true });
   await writeAtomic(path, data);
@@ -59,7 +63,7 @@ export async function writeAtomic(path: string, data: Uint8Array): Promise<void>
 
 async function baseEntries(
   system: System,
-  libraries: readonly string[],
+  files: readonly string[],
 ): Promise<readonly LayerEntry[]> {
   const text = (path: string, content: string): LayerEntry => {
     return { kind: "file", path, mode: 0o644, data: Buffer.from(content) };
@@ -67,16 +71,16 @@ async function baseEntries(
   return [
     { kind: "file", path: "node", mode: 0o755, data: await readFile(system.nodePath) },
     ...(await Promise.all(
-      libraries.map(async (library): Promise<LayerEntry> => {
-        const data = await readFileOf(system, library);
-        return { kind: "file", path: library.slice(1), mode: 0o755, data };
+      files.map(async (file): Promise<LayerEntry> => {
+        const data = await readFileOf(system, file);
+        return { kind: "file", path: file.slice(1), mode: 0o755, data };
       }),
     )),
     text("etc/passwd", PASSWD),
     text("etc/group", GROUP),
     text("etc/nsswitch.conf", NSSWITCH),
     { kind: "folder", path: "tmp", mode: 0o1777 },
-    ...(await system.packagesOf(libraries)),
+    ...(await system.packagesOf(files.filter((file) => file !== LINKER_CACHE))),
   ];
 }
 

@@ -2,6 +2,7 @@
 // by its own scripts. Both are cached in .build, so that a second run starts at once.
 import { existsSync } from "node:fs";
 import { copyFile, mkdir, rename, rm } from "node:fs/promises";
+import { machine } from "node:os";
 import { join } from "node:path";
 
 import { withProgress } from "#hack/cluster/progress.ts";
@@ -29,9 +30,11 @@ export interface ReleaseAt {
 export async function releaseAt(revision: string): Promise<ReleaseAt> {
   const root = await sourcesAt(revision);
   const build = [process.execPath, "hack/bootstrap.mjs", "hack/images/main.ts", "--json"];
+  // Their images lack the linker's cache, so they must take the libraries of the default folder.
+  const env = { LD_LIBRARY_PATH: `/usr/lib/${machine()}-linux-gnu` };
   const say = (line: string): void => void process.stderr.write(`${line}\n`);
   const { stdout } = await withProgress(say, `building the images of ${revision}`, () =>
-    check(hostRunner, build, { cwd: root, timeoutMs: BUILD_MS }),
+    check(hostRunner, build, { cwd: root, env, timeoutMs: BUILD_MS }),
   );
   return { root, images: JSON.parse(stdout) as readonly BuiltImage[] };
 }
