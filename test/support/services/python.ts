@@ -11,6 +11,12 @@ import { ensureHostPrograms, PYTHON_PROGRAMS } from "#hack/cluster/host-packages
 
 const FETCH_DEADLINE_MS = 180_000;
 
+/** The path of the Python that `.python-version` selects. Outside the clone, `python3` can differ. */
+export async function pythonProgram(): Promise<string> {
+  const ask = ["python3", "-c", "import sys; print(sys.executable)"];
+  return (await check(hostRunner, ask, { cwd: import.meta.dirname })).stdout.trim();
+}
+
 /**
  * Installs the packages of a requirements file, which lists each with its hashes. Returns their
  * folder, for PYTHONPATH.
@@ -19,7 +25,8 @@ export async function pythonPackages(requirements: string): Promise<string> {
   const name = basename(dirname(requirements));
   const say = (line: string): void => void process.stderr.write(`${name}: ${line}\n`);
   await ensureHostPrograms(hostRunner, say, PYTHON_PROGRAMS);
-  const version = createHash("sha256").update(readFileSync(requirements)).digest("hex");
+  const inputs = `${await pythonProgram()}\n${readFileSync(requirements, "utf8")}`;
+  const version = createHash("sha256").update(inputs).digest("hex");
   const folder = join(cachesFolder(), `python-${name}-${version.slice(0, 12)}-${process.arch}`);
   if (existsSync(folder)) return folder;
   say(`fetching the Python packages of ${basename(requirements)}`);

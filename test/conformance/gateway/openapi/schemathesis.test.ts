@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { link, makeFolder, ROOT, writeFiles } from "#test/integration/cli/project-folder.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { OaasDev } from "#test/support/oaas-dev.ts";
-import { pythonPackages } from "#test/support/services/python.ts";
+import { pythonPackages, pythonProgram } from "#test/support/services/python.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { ApiDocument } from "#workloads/core/net/openapi/index.ts";
 
@@ -61,8 +61,9 @@ async function schemathesis(path: string, ...flags: readonly string[]): Promise<
   };
   const config = ["--config-file", join(import.meta.dirname, "schemathesis.toml")];
   const args = ["-m", "schemathesis.cli", ...config, "run", url + path, "--url", url, ...flags];
+  const python = await pythonProgram();
   await new Promise<void>((resolve, reject) => {
-    execFile("python3", args, { cwd, env, timeout: RUN_MS }, (failure, stdout, stderr) => {
+    execFile(python, args, { cwd, env, timeout: RUN_MS }, (failure, stdout, stderr) => {
       if (failure === null) resolve();
       else reject(new Error(stdout + stderr, { cause: failure }));
     });
