@@ -44,5 +44,5 @@ export const HELM_VERSION = "v4.2.0";
 /** The node image of engine `kind`. */
 export const KIND_NODE_IMAGE = `kindest/node:${KUBERNETES_DEFAULT}`;
 
-/** Oldest Go that compiles all of the above. */
-export const GO_VERSION_MIN = "1.24.0";
+/** The Go that compiles all of the above, and the Go programs of the tests. */
+export const GO_VERSION_MIN = "1.27.0";

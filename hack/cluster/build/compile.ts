@@ -129,7 +129,7 @@ async function requireGo(runner: CommandRunner): Promise<void> {
   const seen = await runner.run(["go", "env", "GOVERSION"], { env: { GOTOOLCHAIN: "local" } });
   const advice =
     `engine local compiles what it cannot download: install Go ` +
-    `${GO_VERSION_MIN} or newer (https://go.dev/dl, or the package golang-go), ` +
+    `${GO_VERSION_MIN} or newer (https://go.dev/dl), ` +
     `or choose --engine kind (needs Docker) or --engine kubeconfig --context NAME`;
   if (seen.code !== 0) throw new ClusterError("CLUSTER_HOST", `no Go toolchain in PATH; ${advice}`);
   const [major = 0, minor = 0] = seen.stdout.trim().replace(/^go/, "").split(".").map(Number);

@@ -43,7 +43,8 @@ export class Pods {
     if (process.getuid?.() !== 0) throw new Error("the memory limits of pods need root on Linux");
     await ensureHostPrograms(hostRunner, say, [COMPILER]);
     const [source, library] = [join(import.meta.dirname, "pod.c"), join(folder, "pod.so")];
-    await check(hostRunner, [COMPILER.program, "-shared", "-fPIC", "-o", library, source]);
+    const flags = ["-std=gnu23", "-shared", "-fPIC"];
+    await check(hostRunner, [COMPILER.program, ...flags, "-o", library, source]);
     return new Pods(library, folder);
   }
 

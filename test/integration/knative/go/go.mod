@@ -1,6 +1,6 @@
 module oaas.local/knative-validation
 
-go 1.26.0
+go 1.27.0
 
 require (
 	knative.dev/pkg v0.0.0-20260319144603-18c5d580ae64
