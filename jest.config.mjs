@@ -12,6 +12,7 @@ export default {
     {
       ...base,
       displayName: "unit",
+      setupFiles: ["<rootDir>/hack/jest-seed.mjs"],
       testRunner: "<rootDir>/hack/jest-shared-modules.mjs",
       testMatch: [
         "<rootDir>/{api,controllers,operators,workloads,cli,console,hack,config,test/support,test/bench}/**/*.test.ts",

@@ -1,5 +1,5 @@
 // Starts a command of this project: from its TypeScript in a clone, from JavaScript in the package.
-// Under an older Node than 24 it runs itself again under the pinned one.
+// Under an older Node than 26 it runs itself again under the pinned one.
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import nodeModule from "node:module";
@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 
 import { caches, ensureNode } from "./node.mjs";
 
-const NODE_MIN = 24;
+const NODE_MIN = 26;
 
 /** Calls the function `run` of the program with the command line. */
 export async function start(program, run) {

@@ -1,5 +1,5 @@
 // The one program that must run before anything is installed: plain JavaScript, no dependency, any
-// Node from 20 on. It puts the pinned Node 24 into the caches folder, installs the dependencies of
+// Node from 20 on. It puts the pinned Node 26 into the caches folder, installs the dependencies of
 // the lock file, and then runs the script that it was given under that Node. It does nothing that
 // is already done. Every step writes its mark last, so a run that died half-way is repaired by the
 // next one, and steps run under a lock, so that two of them at once wait for each other.

@@ -30,7 +30,7 @@ jobs:
     needs: test
     runs-on: ubuntu-24.04
     # Unlike Ubuntu's, Debian's package sources have both architectures.
-    container: node:24-bookworm
+    container: node:26-bookworm
     timeout-minutes: 60
     permissions:
       contents: read
@@ -61,7 +61,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - name: Build the manifests, the chart and the packages
         run: |
           npm run release -- --registry "ghcr.io/${GITHUB_REPOSITORY,,}" --out .build/release
@@ -97,7 +97,7 @@ jobs:
     steps:
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - name: Publish a package of the release to npm
         env:
           FILE: ${{ matrix.file }}

@@ -33,7 +33,10 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - uses: actions/setup-go@v6
         with:
           go-version: stable

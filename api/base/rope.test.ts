@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { copyTo, joined, References, ropeBytes } from "./rope.ts";
 
@@ -21,9 +21,9 @@ describe("a rope", () => {
   });
 });
 
-it("large values stand where they were written, and are not copied", () => {
+it("large values stand where they were written, and are not copied", async () => {
   const sizes = fc.array(fc.constantFrom(0, 1, 100, 4096, 5000), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, (list) => {
       const values = list.map((size, at) => new Uint8Array(size).fill(at + 1));
       const small = values.filter((value) => !References.isLarge(value));

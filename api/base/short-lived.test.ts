@@ -1,10 +1,10 @@
 import { expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { shortLivedBytes, shortLivedCopy } from "./short-lived.ts";
 
-it("short-lived arrays are zeros, of the length asked for, and nobody else's", () => {
-  fc.assert(
+it("short-lived arrays are zeros, of the length asked for, and nobody else's", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(5000), { maxLength: 40 }), (lengths) => {
       const arrays = lengths.map(shortLivedBytes);
       expect(arrays.map((bytes) => bytes.byteLength)).toEqual(lengths);

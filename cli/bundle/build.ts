@@ -8,6 +8,7 @@ import { basename, join, relative, sep } from "node:path";
 import { build, type BuildOptions, type Message, type Metafile } from "esbuild";
 
 import { BUNDLE_BYTES_MAX, bundleSizeProblem } from "#api/workload/oaas/classes/bundle.ts";
+import { RUNNER_NODE_MAJOR } from "#api/workload/oaas/programs/runner.ts";
 import { compileClass, problemOf } from "#workloads/runner/compile.ts";
 import { isIsolated } from "#workloads/runner/isolation.ts";
 import { withAttachments } from "#workloads/runner/module-folder.ts";
@@ -41,7 +42,7 @@ const OPTIONS = {
   outfile: "class.mjs",
   format: "esm",
   platform: "node",
-  target: "node24",
+  target: `node${RUNNER_NODE_MAJOR}`,
   charset: "utf8",
   // The name of a class is its address, and esbuild renames what another file declares too.
   keepNames: true,

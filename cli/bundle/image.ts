@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 
 import { errorMessage } from "#api/base/index.ts";
 import { IMAGE_BUNDLES, imageBundleFile } from "#api/workload/oaas/programs/runner.ts";
-import { RUNNER_NODE_MAJOR, RUNNER_PATHS } from "#api/workload/oaas/programs/runner.ts";
+import { IMAGE_NODE_MAJOR, RUNNER_PATHS } from "#api/workload/oaas/programs/runner.ts";
 
 import type { BuiltClass } from "../cluster/classes.ts";
 import { command } from "../command.ts";
@@ -29,12 +29,12 @@ const SETTINGS_FILES = [".npmrc", ".yarnrc", ".yarnrc.yml"];
 const NAMES_REGISTRY = /^[^#;\n]*registry(Server)?["\s:=]/im;
 
 /** The first stage has compilers, for packages without a ready binary. */
-const DOCKERFILE = `FROM node:${RUNNER_NODE_MAJOR} AS packages
+const DOCKERFILE = `FROM node:${IMAGE_NODE_MAJOR} AS packages
 WORKDIR ${RUNNER_PATHS.image}
 COPY package.json ${LOCK_FILE} ./
 RUN npm ci && mkdir -p node_modules
 
-FROM node:${RUNNER_NODE_MAJOR}-slim
+FROM node:${IMAGE_NODE_MAJOR}-slim
 WORKDIR ${RUNNER_PATHS.image}
 COPY --from=packages ${RUNNER_PATHS.image}/node_modules node_modules
 COPY ${IMAGE_BUNDLES} ${IMAGE_BUNDLES}

@@ -6,7 +6,7 @@ describe("parseDockerfile", () => {
   it("reads the declaration of the last stage and skips what the builder does itself", () => {
     const text = [
       "# comment",
-      "FROM node:24 AS build",
+      "FROM node:26 AS build",
       "ENV LOST=1",
       "RUN npm ci && \\",
       "    npm run build",

@@ -22,14 +22,14 @@ interface Host {
 
 /** The folder of the C library in the package. */
 export const LMDB_LIBRARY = "dependencies/lmdb/libraries/liblmdb";
-/** The SHA-256 of the mdb.c to which the line numbers below refer, that of lmdb 3.5.6. */
-const SOURCE_HASH = "02cb0ab0960ace57733cbc927abbbb2987d9190152079d96d4eb499adf719a52";
+/** The SHA-256 of the mdb.c to which the line numbers below refer, that of lmdb 3.5.12. */
+const SOURCE_HASH = "24f71e088da67e76eebacf11e201a8524cdc8b7e614de7a87189f833eca409b4";
 /** Our statements, by the number of the line that they follow. */
 const INSERTIONS: Readonly<Record<number, string>> = {
   // The allocator must not search the tree of free pages while that tree is being changed.
-  2860: "if (mc->mc_dbi == FREE_DBI) break;",
+  2876: "if (mc->mc_dbi == FREE_DBI) break;",
   // A deletion can rebalance that tree, and leave the cursor on a freed page.
-  4300: "mdb_cursor_init(&mc, txn, FREE_DBI, NULL);",
+  4318: "mdb_cursor_init(&mc, txn, FREE_DBI, NULL);",
 };
 
 /**

@@ -4,6 +4,8 @@ import { join } from "node:path";
 
 import type { BuildOptions, Plugin } from "esbuild";
 
+import { RUNNER_NODE_MAJOR } from "#api/workload/oaas/programs/runner.ts";
+
 import { NATIVE_PACKAGE_NAMES } from "./native-packages.ts";
 
 /** Defines the globals that CommonJS packages expect and ECMAScript modules lack. */
@@ -60,7 +62,7 @@ export const PROGRAM_OPTIONS = {
   bundle: true,
   splitting: true,
   platform: "node",
-  target: "node24",
+  target: `node${RUNNER_NODE_MAJOR}`,
   format: "esm",
   // A single character beyond Latin-1 would double the memory in which V8 keeps the source.
   charset: "ascii",

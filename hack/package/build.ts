@@ -95,7 +95,7 @@ async function bundlePrograms(
     metafile: true,
     format: "esm",
     platform: "node",
-    target: "node24",
+    target: "node26",
     packages: "external",
     minifySyntax: true,
     minifyWhitespace: true,

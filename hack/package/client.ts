@@ -10,7 +10,7 @@ export const CLIENT: Contents = {
   commands: [],
   programs: [],
   optionalPeers: /^(react|ai|@ai-sdk\/react)$/,
-  peerRanges: { react: ">=18" },
+  peerRanges: { react: ">=18", ai: "^7.0.187", "@ai-sdk/react": "^4.0.192" },
   frontPage: "hack/package/client-page.md",
   copied: [],
   built: {},

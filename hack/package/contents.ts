@@ -12,7 +12,10 @@ export interface Contents {
   readonly programs: readonly string[];
   /** Packages that are imported only on demand, and that a user who needs them installs. */
   readonly optionalPeers: RegExp;
-  /** The versions that a peer may have. By default, those compatible with the tested one. */
+  /**
+   * The versions that a peer may have. By default, those compatible with the tested one. A range
+   * keeps the version of the last release, or npm refuses to upgrade the projects that have it.
+   */
   readonly peerRanges?: Readonly<Record<string, string>>;
   /** The file that becomes the package's README. */
   readonly frontPage: string;

@@ -10,6 +10,16 @@ export const FRAMEWORK: Contents = {
   programs: ["hack/operator/command", "hack/gen/crd-main"],
   // These serve the retired auth providers of kubeconfigs, and `exportSpans`.
   optionalPeers: /^(@kubernetes\/client-node$|@opentelemetry\/(?!api$))/,
+  peerRanges: {
+    "@kubernetes/client-node": "^2.0.1",
+    "@opentelemetry/context-async-hooks": "^3.1.2",
+    "@opentelemetry/core": "^3.1.2",
+    "@opentelemetry/exporter-trace-otlp-grpc": "0.302 - 0.303",
+    "@opentelemetry/exporter-trace-otlp-http": "0.302 - 0.303",
+    "@opentelemetry/exporter-trace-otlp-proto": "0.302 - 0.303",
+    "@opentelemetry/resources": "^3.1.2",
+    "@opentelemetry/sdk-trace": "^3.1.2",
+  },
   frontPage: "hack/package/framework-page.md",
   copied: [
     "hack/operator/templates",

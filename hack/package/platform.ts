@@ -19,7 +19,7 @@ export const PLATFORM: Contents = {
   ],
   optionalPeers: /^(@eclipse-zenoh\/zenoh-ts|testcontainers|react|ai|@ai-sdk\/react)$/,
   // npm refuses a project whose own version of a peer differs, even if it never imports our module.
-  peerRanges: { react: "*", ai: "*", "@ai-sdk/react": "*" },
+  peerRanges: { react: "*", ai: "*", "@ai-sdk/react": "*", testcontainers: "^12.0.0" },
   frontPage: "hack/package/front-page.md",
   // The command `oaas` checks oaas.yaml against this CRD.
   copied: ["crds/opackages.oaas.io.yaml"],

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { CasInput, CasOutput, Operation } from "./linearizability.ts";
 import {
@@ -229,7 +229,7 @@ function isLinearizableByForce(operations: readonly Op[], state: string): boolea
 }
 
 describe("the search", () => {
-  it("finds what trying every order finds", () => {
+  it("finds what trying every order finds", async () => {
     const value = fc.constantFrom("", "1", "2");
     const input = fc.oneof(
       fc.constant(read),
@@ -247,7 +247,7 @@ describe("the search", () => {
       isSet: fc.boolean(),
     });
     const outcomes = new Map<boolean, number>();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 6 }), (list) => {
         const operations = list.map(({ lasts, isTold, seen, isSet, ...rest }, at): Op => {
           const output = { read: seen, write: "", cas: isSet }[rest.input.kind];

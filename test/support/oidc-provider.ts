@@ -1,6 +1,6 @@
 // A real OIDC provider (the package `oidc-provider`) in the test's process. It issues JWT access
 // tokens by the client credentials grant. Every subject is a client, so `sub` is the client's id.
-import { generateKeyPair, randomUUID, type JsonWebKey } from "node:crypto";
+import { generateKeyPair, randomUUID, type webcrypto } from "node:crypto";
 import { once } from "node:events";
 import type { IncomingMessage, RequestListener, Server } from "node:http";
 import { createServer, request } from "node:http";
@@ -9,6 +9,8 @@ import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 
 import { Provider } from "oidc-provider";
+
+type SigningKey = webcrypto.JsonWebKey & { readonly kid: string };
 
 /** Where a provider listens, and the default audience of its tokens. */
 export interface ProviderOptions {
@@ -44,10 +46,10 @@ export class OidcProvider {
   readonly #address: AddressInfo;
   readonly #audience: string;
   /** Private keys; the first one signs. */
-  #keys: readonly JsonWebKey[];
+  #keys: readonly SigningKey[];
   #handle: RequestListener;
 
-  constructor(server: Server, audience: string, key: JsonWebKey) {
+  constructor(server: Server, audience: string, key: SigningKey) {
     this.#server = server;
     this.#address = server.address() as AddressInfo;
     this.url = `http://${this.#address.address}:${this.#address.port}`;
@@ -109,7 +111,7 @@ export async function start(options: ProviderOptions): Promise<OidcProvider> {
   return new OidcProvider(server, options.audience, key);
 }
 
-async function newKey(): Promise<JsonWebKey> {
+async function newKey(): Promise<SigningKey> {
   const { privateKey } = await promisify(generateKeyPair)("rsa", { modulusLength: 2048 });
   return { ...privateKey.export({ format: "jwk" }), kid: randomUUID(), alg: "RS256", use: "sig" };
 }
@@ -132,7 +134,7 @@ class AnyClient {
   }
 }
 
-function handlerOf(url: string, keys: readonly JsonWebKey[]): RequestListener {
+function handlerOf(url: string, keys: readonly SigningKey[]): RequestListener {
   return new Provider(url, {
     adapter: AnyClient,
     jwks: { keys },
@@ -150,7 +152,7 @@ function handlerOf(url: string, keys: readonly JsonWebKey[]): RequestListener {
           scope: "",
           audience: wishOf(context).audience,
           accessTokenFormat: "jwt",
-          jwt: { sign: { alg: "RS256", kid: keys[0]?.["kid"] } },
+          jwt: { sign: { alg: "RS256", kid: keys[0]?.kid } },
         }),
       },
     },

@@ -2,6 +2,8 @@
 // module "oaas" resolves to this program's copy of the SDK.
 import { build, type Message, type Plugin } from "esbuild";
 
+import { RUNNER_NODE_MAJOR } from "#api/workload/oaas/programs/runner.ts";
+
 import * as sdk from "#workloads/sdk/classes/index.ts";
 
 const SDK = Symbol.for("oaas.sdk");
@@ -20,7 +22,7 @@ export async function compileClass(source: string, file: string): Promise<Compil
       write: false,
       format: "esm",
       platform: "node",
-      target: "node24",
+      target: `node${RUNNER_NODE_MAJOR}`,
       // The name of a class is its address, and esbuild renames a class that refers to itself.
       keepNames: true,
       sourcemap: "inline",

@@ -82,7 +82,7 @@ registerHooks({
     const { code } = transformSync(textOf(url), {
       loader,
       format: "esm",
-      target: "node24",
+      target: "node26",
       sourcefile: url,
       sourcemap: "inline",
     });

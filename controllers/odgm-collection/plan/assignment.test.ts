@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
@@ -261,8 +261,8 @@ describe("a store with a new incarnation", () => {
 });
 
 describe("initialSlots", () => {
-  it("covers every slot exactly once for any count of partitions", () => {
-    fc.assert(
+  it("covers every slot exactly once for any count of partitions", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: ODGM_SLOTS.count }), (count) => {
         const slots = initialSlots(count);
         const gap = slots.find(

@@ -1,6 +1,6 @@
 // Placement over random nodes, zones and racks. The oracle tries every set of pods.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 
@@ -155,7 +155,7 @@ function expectApart(world: World, spec: CollectionSpec): void {
 }
 
 describe("no group has an avoidable majority in one domain", () => {
-  it("from the first generation on, also by zones that the spec does not name", () => {
+  it("from the first generation on, also by zones that the spec does not name", async () => {
     const property = fc.property(worlds, (world) => {
       const first = step(world);
       for (const spec of [first, settle(world, first)]) {
@@ -165,29 +165,29 @@ describe("no group has an avoidable majority in one domain", () => {
         );
       }
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("after a first generation that knew no nodes", () => {
+  it("after a first generation that knew no nodes", async () => {
     const property = fc.property(worlds, (world) =>
       expectApart(world, settle(world, blind(world))),
     );
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("after pods have moved, come or gone, and the number of replicas has changed", () => {
+  it("after pods have moved, come or gone, and the number of replicas has changed", async () => {
     const property = fc.property(worlds, worlds, (before, { pods, replicas, spreadBy }) => {
       const world = { ...before, pods, replicas, spreadBy };
       const leaving = new Set([...before.pods.keys()].slice(pods.length));
       const meanwhile = { ...world, pods: [...pods, ...before.pods.slice(pods.length)] };
       expectApart(world, settle(world, settle(meanwhile, step(before), { leaving })));
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 });
 
 describe("no replica and no vote moves", () => {
-  it("while the node of a pod, or its labels, are unknown", () => {
+  it("while the node of a pod, or its labels, are unknown", async () => {
     const property = fc.property(worlds, fc.nat(), fc.boolean(), (world, pick, hasNode) => {
       const spec = settle(world, step(world));
       const pods = world.pods.map(({ node, labels }, at) =>
@@ -197,7 +197,7 @@ describe("no replica and no vote moves", () => {
       );
       expect(groupsOf(step({ ...world, pods }, spec))).toEqual(groupsOf(spec));
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
   const shape = {

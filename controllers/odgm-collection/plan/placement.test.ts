@@ -1,6 +1,6 @@
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionMemberSchema, CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
@@ -143,9 +143,9 @@ describe("partitions of Raft", () => {
     expect(placed).toMatchObject({ members: [2n], founded: 2n, founders: ["new"] });
   });
 
-  it("always settle: as many replicas as wanted, evenly spread, on members that stay", () => {
+  it("always settle: as many replicas as wanted, evenly spread, on members that stay", async () => {
     const size = fc.integer({ min: 3, max: 7 });
-    fc.assert(
+    await fc.assert(
       fc.property(size, size, fc.integer({ min: 1, max: 12 }), (before, nodes, partitions) => {
         const all = members(Math.max(before, nodes));
         const first = { members: members(before), partitions };

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import {
@@ -177,9 +177,9 @@ describe("slots of added partitions", () => {
     expect(isEmptyPartition(done, 2)).toBe(false);
   });
 
-  it("are spread evenly with the fewest moves, of which only a few run at a time", () => {
+  it("are spread evenly with the fewest moves, of which only a few run at a time", async () => {
     const sizes = fc.tuple(fc.integer({ min: 1, max: 12 }), fc.integer({ min: 1, max: 24 }));
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, ([first, more]) => {
         const before = collection(first, first + more);
         const begun = next(before, nothing);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import {
   nextPowerOfTwo,
@@ -25,8 +25,8 @@ describe("quorumAvailability", () => {
     expect(quorumAvailability(given)).toBeCloseTo(want, 5);
   });
 
-  it("agrees with counting every outcome", () => {
-    fc.assert(
+  it("agrees with counting every outcome", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { maxLength: 8 }), (ps) => {
         let sum = 0;
         for (let outcome = 0; outcome < 2 ** ps.length; outcome += 1) {

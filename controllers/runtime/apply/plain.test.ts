@@ -1,19 +1,26 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { plain } from "./plain.ts";
 
 const anything = fc.anything({
+  // Not `withTypedArray`, which includes arrays of bigints. JSON has no form for those.
+  values: [
+    fc.boolean(),
+    fc.double(),
+    fc.string(),
+    fc.uint8Array(),
+    fc.constantFrom(null, undefined),
+  ],
   withDate: true,
   withMap: true,
   withNullPrototype: true,
   withSparseArray: true,
-  withTypedArray: true,
 });
 
 describe("plain", () => {
-  it("equals a round trip through JSON", () => {
-    fc.assert(
+  it("equals a round trip through JSON", async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.string(), anything), (value) => {
         // Not `toStrictEqual`, because JSON.parse gives a prototype to objects that had none.
         expect(JSON.stringify(plain({ value }))).toBe(JSON.stringify({ value }));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { Live } from "../kinds/kind.ts";
 import { memoryLogger } from "../testing/memory-logger.ts";
@@ -279,12 +279,12 @@ describe("own writes", () => {
     expect(versionIn(store)).toBe("v-c");
   });
 
-  it("and late answers in any order never show anything but a state at least as new", () => {
+  it("and late answers in any order never show anything but a state at least as new", async () => {
     // Model: the server produces a sequence of states for one name (absent or an object). The watch
     // delivers them in order, answers to our own writes arrive at any later time, and a list
     // returns the current state.
     const step = fc.constantFrom("write", "foreign", "delete", "deliver", "answer", "relist");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const { store } = openStore();
         store.onDoubt(() => assert.fail("the server never went back in time"));

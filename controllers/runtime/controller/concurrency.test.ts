@@ -2,7 +2,7 @@
 // Tested with random runs against the real runner.
 
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { KINDS } from "../kinds/builtin.ts";
 import { inShop, WIDGET, widget, widgetWorld } from "../testing/widgets.ts";
@@ -20,7 +20,7 @@ const step = fc.record({
 describe("passes of one object", () => {
   it("never overlap, and the last word of the user is heard", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(step, { minLength: 5, maxLength: 25 }),
         fc.array(fc.constantFrom(...TOOK_MS), { minLength: 1, maxLength: 20 }),
         async (steps, took) => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { WIDGET, widget, widgetWorld } from "../testing/widgets.ts";
 import { shardFilter, shardLeaseName, shardOf } from "./shard.ts";
@@ -7,8 +7,8 @@ import { shardFilter, shardLeaseName, shardOf } from "./shard.ts";
 const texts = Array.from({ length: 4_000 }, (_, index) => `shop/object-${index}`);
 
 describe("shards", () => {
-  it("serve every object exactly once", () => {
-    fc.assert(
+  it("serve every object exactly once", async () => {
+    await fc.assert(
       fc.property(
         fc.string(),
         fc.string({ minLength: 1 }),

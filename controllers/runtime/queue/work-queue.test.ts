@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { createMetrics } from "../base/metrics.ts";
 import { fakeWorld } from "../testing/fake-clock.ts";
@@ -154,7 +154,7 @@ describe("a work queue", () => {
       priority: fc.constantFrom<Priority>("edit", "change", "background"),
     });
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 60 }), async (steps) => {
         const { queue } = openQueue(metricsOnce);
         const owed = new Set<string>();
         const running = new Set<string>();

@@ -1,6 +1,6 @@
 // Tests the answers to reviews, from the text of the request to the response.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { ALARM_V2, alarmAdmission, alarmConversion, alarmV1 } from "../testing/alarms.ts";
 import { jsonPatch } from "../testing/json.ts";
@@ -128,7 +128,7 @@ describe("admission", () => {
     });
   });
 
-  it("computes a patch that gives the defaulted object", () => {
+  it("computes a patch that gives the defaulted object", async () => {
     const { map } = fc.letrec<{ map: Record<string, unknown>; value: unknown }>((tie) => ({
       map: fc.dictionary(fc.constantFrom("a", "a/b", "~1", "", "constructor"), tie("value"), {
         noNullPrototype: true,
@@ -140,7 +140,7 @@ describe("admission", () => {
         fc.array(tie("value"), { maxLength: 3 }),
       ),
     }));
-    fc.assert(
+    await fc.assert(
       fc.property(map, map, (before, after) => {
         expect(
           jsonPatch(

@@ -78,7 +78,7 @@ const MODULES = [
     name: "oaas/testing",
     entry: "cli/test-platform/index.ts",
     introduction:
-      "Tests import this module to run a project on the real platform. It needs Node.js 24. " +
+      "Tests import this module to run a project on the real platform. It needs Node.js 26. " +
       "Begin with [`startPlatform`](#function-startplatform), or with " +
       "[the guide](../guides/platform-tests.md).",
   },
@@ -88,7 +88,7 @@ const MODULES = [
     entry: "workloads/sdk/functions.ts",
     introduction:
       "A function with its own image imports this module, for example to use a package with " +
-      "native code. It needs Node.js 24. Begin with [`runFunctions`](#function-runfunctions), " +
+      "native code. It needs Node.js 26. Begin with [`runFunctions`](#function-runfunctions), " +
       "and name the image in `spec.functions` of the [OPackage](kinds/opackage.md#specfunctions).",
   },
   {

@@ -154,7 +154,7 @@ async function buildImage(
 }
 
 /** The packages with the libraries that Node needs, and with the name of the Debian release. */
-const BASE_PACKAGES = ["base-files", "libc6", "libgcc-s1", "libstdc++6"];
+const BASE_PACKAGES = ["base-files", "libatomic1", "libc6", "libgcc-s1", "libstdc++6"];
 /** Files that no program of an image reads. ./usr/share/doc stays, because it has the licences. */
 const UNUSED_FILES = ["./usr/share/[!d]*", "./usr/lib/python3*", "./usr/lib/systemd/*"];
 

@@ -14,6 +14,7 @@ export const USED_BY_ALL: readonly string[] = [
   "bin/node.mjs",
   "jest.config.mjs",
   "hack/jest-environment.mjs",
+  "hack/jest-seed.mjs",
   "hack/jest-shared-modules.mjs",
   "hack/jest-strip-types.mjs",
 ];

@@ -12,7 +12,6 @@ export async function makeServerCertificate(): Promise<{
   readonly key: string;
   readonly certificate: string;
 }> {
-  x509.cryptoProvider.set(webcrypto);
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     name: "CN=127.0.0.1",

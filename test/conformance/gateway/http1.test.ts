@@ -90,7 +90,7 @@ function talk(...pieces: readonly string[]): Promise<string> {
 const statuses = (said: string): readonly string[] =>
   [...said.matchAll(/HTTP\/1\.1 (\d+)/g)].map(([, status]) => status ?? "");
 
-const turn = (): Promise<void> => new Promise(setImmediate);
+const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** Waits until `isSo`, 10 s at most. */
 const until = (what: string, isSo: () => boolean): Promise<unknown> =>

@@ -1,6 +1,6 @@
 // Generates documents with extreme values that the OpenAPI schemas of the CRDs allow. They may
 // break a validation rule across fields, so they are a superset of what an API server admits.
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { Manifest } from "../kinds/api-server.ts";
 import { specSchema, type Schema } from "../mutation/schema.ts";

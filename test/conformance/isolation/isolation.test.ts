@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import { create } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse } from "yaml";
 
 import { CollectionSpecSchema, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
@@ -118,7 +118,7 @@ it.each([
     const object = { id: "🚀", namespace: HOSTILE };
     const request = { function: "rate", options: {} };
     let served = 0;
-    const property = fc.asyncProperty(hostileVariants(base, classPath), async (hostile) => {
+    const property = fc.property(hostileVariants(base, classPath), async (hostile) => {
       const { streamed, failures } = await revokeBeside(hostile);
       expect(failures).toEqual([]);
       const routes = [...streamed.all()].filter(({ namespace }) => namespace === HOSTILE);

@@ -37,7 +37,7 @@ export async function loadProjectImage(
   for (const line of dockerfile.trim().split(/\n+/)) {
     const [instruction, ...words] = line.split(" ");
     const rest = words.join(" ");
-    if (/^FROM node:24(-slim)?( AS \w+)?$/.test(line)) {
+    if (/^FROM node:26(-slim)?( AS \w+)?$/.test(line)) {
       appFolder = await mkdtemp(join(source.home, "stage-"));
       stages.set(`--from=${words[2]}`, appFolder);
     } else if (instruction === "COPY") await copy(source.project, stages, appFolder, words);

@@ -194,7 +194,7 @@ describe("oaas console for a user of one namespace", () => {
     tunnel.send(Buffer.alloc(3));
     tunnel.on("message", (data: Buffer) => data[0] === 0 && socket.write(data.subarray(1)));
     tunnel.on("close", () => socket.destroy());
-    socket.on("data", (data) => tunnel.send(Buffer.concat([Buffer.alloc(1), data])));
+    socket.on("data", (data: Buffer) => tunnel.send(Buffer.concat([Buffer.alloc(1), data])));
     socket.on("close", () => tunnel.close()).on("error", () => tunnel.terminate());
   });
   let url: string;

@@ -18,7 +18,6 @@ export interface ServerIdentity {
  * predecessor.
  */
 export async function createServerIdentity(name: string): Promise<ServerIdentity> {
-  x509.cryptoProvider.set(webcrypto);
   const generate = (): Promise<webcrypto.CryptoKeyPair> =>
     webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const [authority, server] = await Promise.all([generate(), generate()]);

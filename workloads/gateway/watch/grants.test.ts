@@ -469,7 +469,9 @@ describe("presence", () => {
 
   it.each<[string, readonly string[], number]>([
     ["no JSON", ["{"], 400],
-    ["a deep state", [`{"state":${"[".repeat(30_000)}${"]".repeat(30_000)}}`], 400],
+    // JSON.stringify recurses only for some objects, such as those with numbers as keys.
+    ["deep objects", [`{"state":${'{"0":'.repeat(10_000)}1${"}".repeat(10_000)}}`], 400],
+    ["deep lists", [`{"state":${"[".repeat(30_000)}${"]".repeat(30_000)}}`], 413],
     ["another kind", ['{"left":true}'], 400],
     ["a large state", [JSON.stringify({ state: "é".repeat(3_000) })], 413],
     ["a flood", Array(400).fill('{"state":1}'), 429],

@@ -1,7 +1,7 @@
 // Tests reads of objects with tables, and that no cost depends on the number of rows.
 import { create, fromBinary } from "@bufbuild/protobuf";
 import { beforeAll, describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { utf8Encode } from "#api/base/index.ts";
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
@@ -84,7 +84,7 @@ describe.each([
     const order = (a: string, b: string): number => Buffer.compare(utf8Encode(a), utf8Encode(b));
     const bed = await makeBed();
     let run = 0;
-    const property = fc.asyncProperty(keys, keys, keys, pages, async (stored, set, gone, page) => {
+    const property = fc.property(keys, keys, keys, pages, async (stored, set, gone, page) => {
       const id = `object-${(run += 1)}`;
       await bed.write(mutation(id, stored));
       const staged = stagedOn(bed);

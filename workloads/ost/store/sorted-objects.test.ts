@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { ID_ZERO, type ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
@@ -11,9 +11,9 @@ const idOf = (n: number) =>
 const isListed = (n: number): boolean => n % 3 !== 0;
 
 describe("SortedObjects", () => {
-  it("pages like a sorted list, whatever was put in and taken out", () => {
+  it("pages like a sorted list, whatever was put in and taken out", async () => {
     const change = fc.record({ add: fc.boolean(), n: fc.integer({ min: 1, max: 20 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change), fc.integer({ min: 1, max: 5 }), (changes, limit) => {
         const objects = new SortedObjects<number>();
         const model = new Set<number>();

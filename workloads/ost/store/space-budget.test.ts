@@ -1,12 +1,12 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { fileBytes } from "../disk/layout.ts";
 import { freeForObjects } from "./space-budget.ts";
 
 describe("freeForObjects", () => {
-  it("is the largest object whose file fits beside promises and reserve (property)", () => {
-    fc.assert(
+  it("is the largest object whose file fits beside promises and reserve (property)", async () => {
+    await fc.assert(
       fc.property(fc.nat(2 ** 33), fc.nat(2 ** 32), (availableBytes, promised) => {
         const space = { totalBytes: 2 ** 33, availableBytes };
         const usable = availableBytes - promised - (4 << 20) - Math.ceil(2 ** 33 / 100);

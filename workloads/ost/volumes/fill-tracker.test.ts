@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { FillToken } from "#workloads/core/rawstor/ost/index.ts";
 
@@ -12,8 +12,8 @@ const range = fc
   .map(([offset, length]) => ({ offset, length: Math.min(length, SIZE - offset) }));
 
 describe("FillTracker", () => {
-  it("leaves exactly the bytes that were not written (property)", () => {
-    fc.assert(
+  it("leaves exactly the bytes that were not written (property)", async () => {
+    await fc.assert(
       fc.property(fc.array(range, { maxLength: 12 }), fc.nat(BLOCKS - 1), (writes, first) => {
         const written = new FillTracker(1 as FillToken, SIZE);
         const model = new Uint8Array(SIZE);

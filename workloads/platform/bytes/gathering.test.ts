@@ -1,11 +1,11 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { Gathering } from "./gathering.ts";
 
 describe("Gathering", () => {
-  it("puts together what was cut anywhere, and leaves the pieces as they are", () => {
-    fc.assert(
+  it("puts together what was cut anywhere, and leaves the pieces as they are", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 40 })), fc.nat(100), (given, more) => {
         // The pieces are views of one buffer, as they are when they come from a socket.
         const source = Buffer.concat(given);

@@ -1,5 +1,5 @@
 import { expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { Line } from "./line.ts";
 
@@ -36,9 +36,9 @@ it("refuses a call when too many are waiting", () => {
   expect(take()).toBeDefined();
 });
 
-it("never exceeds its limit and strands no call, in any sequence of events", () => {
+it("never exceeds its limit and strands no call, in any sequence of events", async () => {
   const steps = fc.array(fc.tuple(fc.constantFrom("take", "end", "leave"), fc.nat(20)));
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.integer({ min: 1, max: 3 }), (all, max) => {
       const line = new Line();
       const running = new Set<() => void>();

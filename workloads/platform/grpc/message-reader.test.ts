@@ -1,11 +1,11 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { frameMessage, MessageReader } from "./message-reader.ts";
 
 describe("MessageReader", () => {
-  it("finds the same messages however the stream is cut", () => {
-    fc.assert(
+  it("finds the same messages however the stream is cut", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 30 }), { maxLength: 6 }),
         fc.array(fc.integer({ min: 1, max: 12 })),

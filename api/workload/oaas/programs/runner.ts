@@ -50,7 +50,9 @@ export function bundleCheckArgs({ sha256, parts }: CodeBundle): readonly string[
   return ["check", source, compiled, "--bundle", sha256, "--parts", String(parts.length)];
 }
 
-/** The major version of Node for which the runner is built, and which the image of a class has. */
+/** The major version of Node that a new image of a class gets. */
+export const IMAGE_NODE_MAJOR = 26;
+/** The oldest Node in the image of a released class. The runner and classes are built for it. */
 export const RUNNER_NODE_MAJOR = 24;
 
 /** Arguments of the init container that copies the runner. */

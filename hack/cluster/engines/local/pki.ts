@@ -54,7 +54,6 @@ export function clients(layout: ClusterLayout): readonly Client[] {
  */
 export async function writePki(layout: ClusterLayout): Promise<void> {
   mkdirSync(layout.pkiFolder, { recursive: true, mode: 0o700 });
-  x509.cryptoProvider.set(webcrypto);
   const ca = await generateKeys();
   const caName = `CN=oaas-${layout.name}-ca`;
   const caCert = await x509.X509CertificateGenerator.createSelfSigned({

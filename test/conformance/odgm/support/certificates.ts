@@ -7,8 +7,6 @@ import { join } from "node:path";
 
 import * as x509 from "@peculiar/x509";
 
-x509.cryptoProvider.set(webcrypto);
-
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 
 /** An authority that signs leaves. */

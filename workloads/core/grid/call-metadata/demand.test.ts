@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { ObjectWrite } from "../store/index.ts";
 import { demandOf, isConsistency, NO_DEMAND, strongerDemand } from "./demand.ts";
@@ -48,8 +48,8 @@ const marks = fc.array(
 );
 
 describe("a session token", () => {
-  it("comes back as it was, and fits into a header", () => {
-    fc.assert(
+  it("comes back as it was, and fits into a header", async () => {
+    await fc.assert(
       fc.property(marks, (given) => {
         const token = encodeSessionToken(given);
         expect(token).toMatch(/^1\.[A-Za-z0-9_-]*$/);
@@ -58,8 +58,8 @@ describe("a session token", () => {
     );
   });
 
-  it("from a foreign source is rejected without throwing", () => {
-    fc.assert(
+  it("from a foreign source is rejected without throwing", async () => {
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         const decoded = decodeSessionToken(`1.${text}`);
         if (decoded !== undefined) expect(decoded.length).toBeLessThanOrEqual(MARKS_MAX);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { utf8Encode } from "#api/base/index.ts";
 import type { KeySpec } from "#api/oaas/v1alpha1/index.ts";
@@ -72,8 +72,8 @@ describe("defaults", () => {
   const toEntries = (names: readonly string[], value: string): readonly Entry[] =>
     names.toSorted(compareText).map((key) => ({ key, value: utf8Encode(value) }));
 
-  it("fill what is missing, in order", () => {
-    fc.assert(
+  it("fill what is missing, in order", async () => {
+    await fc.assert(
       fc.property(keys, keys, (stored, declared) => {
         const entries = toEntries(stored, "stored");
         const all = withDefaults(entries, toEntries(declared, "default"));
@@ -84,8 +84,8 @@ describe("defaults", () => {
     );
   });
 
-  it("come once each over the pages of a listing", () => {
-    fc.assert(
+  it("come once each over the pages of a listing", async () => {
+    await fc.assert(
       fc.property(keys, keys, fc.integer({ min: 1, max: 4 }), (stored, declared, limit) => {
         const entries = toEntries(stored, "stored");
         const defaults = toEntries(declared, "default");

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { INDEXED_CHARACTERS, type Query } from "#api/workload/oaas/classes/indexes.ts";
 import { compareText } from "#workloads/core/grid/store/index.ts";
@@ -14,9 +14,9 @@ const number = fc.double({ noNaN: true, noDefaultInfinity: true });
 const planOf = (where: Query["where"]) => planQuery({ index: "i", where, reverse: false }, INDEX);
 
 describe("positions", () => {
-  it("sort like numbers and short texts, before any later field or id counts", () => {
+  it("sort like numbers and short texts, before any later field or id counts", async () => {
     const pairs = fc.oneof(fc.tuple(number, number), fc.tuple(short, short));
-    fc.assert(
+    await fc.assert(
       fc.property(pairs, ([a, b]) => {
         const want = typeof a === "string" ? compareText(a, String(b)) : a - Number(b);
         const found = compareText(positionOf([a, "z"], "z"), positionOf([b, ""], ""));
@@ -26,10 +26,10 @@ describe("positions", () => {
     );
   });
 
-  it("are in the range of every query that matches them, and of no other if they are whole", () => {
+  it("are in the range of every query that matches them, and of no other if they are whole", async () => {
     const value = fc.oneof(short, long, fc.integer({ min: -2, max: 2 }), fc.boolean());
     const bound = fc.constantFrom("gt", "gte", "lt", "lte");
-    fc.assert(
+    await fc.assert(
       fc.property(value, fc.option(value), bound, value, (a, b, name, limit) => {
         const plan = planOf({ a, b: { [name]: limit } });
         if (typeof plan === "string") throw new Error(plan);

@@ -1,6 +1,6 @@
 // Calls of durable functions in a partition's state machine, command by command.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { assert } from "#api/base/index.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
@@ -374,7 +374,7 @@ describe("cancelling and retrying", () => {
     expect(partition.run(revive).kind).toBe(want);
   });
 
-  it("follows a model under any order of current and outdated commands", () => {
+  it("follows a model under any order of current and outdated commands", async () => {
     const kind = fc.constantFrom(
       "start",
       "step",
@@ -425,6 +425,6 @@ describe("cancelling and retrying", () => {
         expect(findInvocation(partition.records, letter, 0) !== undefined).toBe(state === "dead");
       }
     });
-    fc.assert(property, { numRuns: 100, seed: 1 });
+    await fc.assert(property, { numRuns: 100, seed: 1 });
   });
 });

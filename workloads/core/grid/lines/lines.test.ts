@@ -1,6 +1,6 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { ObjectEventSchema, ValDataSchema } from "#api/gen/oprc-data_pb.ts";
 import { TABLE_MARKER } from "#api/workload/oaas/classes/tables.ts";
@@ -114,7 +114,7 @@ const anyObjects = fc
     }),
   );
 
-it("imports exactly what it has exported, also after harmless rewrites", () => {
+it("imports exactly what it has exported, also after harmless rewrites", async () => {
   const property = fc.property(anyObjects, fc.integer({ min: 1, max: 200 }), (objects, chunk) => {
     const [file, facts] = [exported(objects), factsOf(objects)];
     expect(imported(file)).toEqual(facts);
@@ -126,7 +126,7 @@ it("imports exactly what it has exported, also after harmless rewrites", () => {
     );
     expect(imported(padded.join("\n"))).toEqual(facts);
   });
-  fc.assert(property, { numRuns: 150 });
+  await fc.assert(property, { numRuns: 150 });
 });
 
 it("writes a large object in short lines, and refuses it if one is lost", () => {

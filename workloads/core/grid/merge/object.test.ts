@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 
@@ -70,8 +70,8 @@ describe("cells of several kinds under one key", () => {
 });
 
 describe("laws of the join", () => {
-  it("is commutative, associative and idempotent on every state that writes can reach", () => {
-    fc.assert(
+  it("is commutative, associative and idempotent on every state that writes can reach", async () => {
+    await fc.assert(
       fc.property(anyHistory(3), fc.nat(), fc.nat(), fc.nat(), (steps, i, j, k) => {
         const { seen } = play(steps, 3);
         if (seen.length === 0) return;
@@ -85,8 +85,8 @@ describe("laws of the join", () => {
     );
   });
 
-  it("gives every replica the same object, whatever order states arrive in and how often", () => {
-    fc.assert(
+  it("gives every replica the same object, whatever order states arrive in and how often", async () => {
+    await fc.assert(
       fc.property(anyHistory(3), fc.array(fc.nat(), { maxLength: 40 }), (steps, order) => {
         const { seen } = play(steps, 3);
         const forward = seen.reduce<ObjectState | undefined>(join, undefined);
@@ -102,8 +102,8 @@ describe("laws of the join", () => {
     );
   });
 
-  it("is unchanged by encoding and decoding", () => {
-    fc.assert(
+  it("is unchanged by encoding and decoding", async () => {
+    await fc.assert(
       fc.property(anyHistory(2), (steps) => {
         for (const state of play(steps, 2).seen) {
           const bytes = encodeObject(state);
@@ -116,8 +116,8 @@ describe("laws of the join", () => {
     );
   });
 
-  it("changes nothing when an object is merged with its own part after a cut", () => {
-    fc.assert(
+  it("changes nothing when an object is merged with its own part after a cut", async () => {
+    await fc.assert(
       fc.property(anyHistory(3), fc.nat(250), (steps, cut) => {
         for (const state of play(steps, 3).seen) {
           const newer = objectSince(state, cut);
@@ -130,8 +130,8 @@ describe("laws of the join", () => {
     );
   });
 
-  it("never moves the version back, and `modified` covers every stamp", () => {
-    fc.assert(
+  it("never moves the version back, and `modified` covers every stamp", async () => {
+    await fc.assert(
       fc.property(anyHistory(3), (steps) => {
         for (const state of play(steps, 3).seen) {
           expect(latestStampOf(state)?.time ?? 0).toBeLessThanOrEqual(state.modified.time);
@@ -307,8 +307,8 @@ describe("writes", () => {
 describe("malformed object bytes", () => {
   const whole = encodeObject(written(undefined, set("map", '{"a":1}'), 10));
 
-  it("are rejected without throwing", () => {
-    fc.assert(
+  it("are rejected without throwing", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const state = decodeObject(bytes);
         if (state !== undefined) expect(state.modified.time).toBeGreaterThanOrEqual(0);

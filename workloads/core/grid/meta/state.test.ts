@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { MetaCommand, MetaState } from "./index.ts";
 import {
@@ -64,7 +64,7 @@ describe("a meta group", () => {
     expect(applyMeta(after(next(0n)), served).outcome).toEqual({ kind: "conflict", current: 1n });
   });
 
-  it("never counts down, whatever is asked of it", () => {
+  it("never counts down, whatever is asked of it", async () => {
     const commands = fc.array(
       fc.record({
         kind: fc.constantFrom("next" as const, "adopt" as const),
@@ -73,7 +73,7 @@ describe("a meta group", () => {
         content: fc.uint8Array({ maxLength: 3 }),
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(commands, (list) => {
         let state = EMPTY_META_STATE;
         for (const command of list) {

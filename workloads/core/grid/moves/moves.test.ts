@@ -2,7 +2,7 @@
 // at any step, and parts arrive late or twice. In the end every acknowledged write exists once, and
 // at no time do two partitions serve one slot.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
@@ -331,8 +331,8 @@ function play(world: World, step: Step): void {
 }
 
 describe("a move of slots", () => {
-  it("loses nothing, doubles nothing, and is served at one place, whatever interrupts it", () => {
-    fc.assert(
+  it("loses nothing, doubles nothing, and is served at one place, whatever interrupts it", async () => {
+    await fc.assert(
       fc.property(STEPS, (steps) => {
         const world = new World();
         world.source.set(recordKeyOf(0, SESSION, "client"), new Uint8Array(1));

@@ -1,6 +1,6 @@
 // The commands that delete many objects find their records with one scan.
 import { expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type { StoreRange } from "#workloads/core/grid/store/index.ts";
@@ -74,7 +74,7 @@ function changesOf({ id, entries }: { id: number; entries: number }): PartChange
   return [{ kind: "wipe", id: idOf(id) }, ...puts];
 }
 
-it("a part replaces and counts its objects, in any order and among others of any size", () => {
+it("a part replaces and counts its objects, in any order and among others of any size", async () => {
   const object = fc.record({ id: fc.nat(12), entries: fc.integer({ min: -1, max: 5 }) });
   const part = fc.record({ objects: fc.array(object), isSorted: fc.boolean() });
   const property = fc.property(fc.array(part), (parts) => {
@@ -88,7 +88,7 @@ it("a part replaces and counts its objects, in any order and among others of any
       expect(partition.content().map(({ id }) => id)).toEqual(want);
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
 it("a part of 500 objects needs one scan, also if it replaces them", () => {

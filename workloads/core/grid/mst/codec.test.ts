@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { decodeMstMessage, encodeMstMessage } from "./codec.ts";
 import type { MstMessage } from "./messages.ts";
@@ -65,8 +65,8 @@ const anyMessage: fc.Arbitrary<MstMessage> = fc.oneof(
 );
 
 describe("messages as bytes", () => {
-  it("survive a round trip", () => {
-    fc.assert(
+  it("survive a round trip", async () => {
+    await fc.assert(
       fc.property(anyMessage, (message) => {
         expect(decodeMstMessage(encodeMstMessage(message))).toEqual(message);
       }),
@@ -74,8 +74,8 @@ describe("messages as bytes", () => {
     );
   });
 
-  it("are rejected without throwing when they are truncated or garbled", () => {
-    fc.assert(
+  it("are rejected without throwing when they are truncated or garbled", async () => {
+    await fc.assert(
       fc.property(anyMessage, fc.nat(), fc.nat(255), (message, at, byte) => {
         const bytes = encodeMstMessage(message).slice();
         const place = at % bytes.byteLength;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { STAMP_EPOCH_MS, timeOfMs, type Stamp } from "../merge/index.ts";
 import { CLOCK_BOUND_MS, ClockSkew, HybridClock, RESERVE_AHEAD_MS } from "./hlc.ts";
@@ -17,9 +17,9 @@ function issue(clock: HybridClock, nowMs: number): Stamp {
 }
 
 describe("HybridClock", () => {
-  it("issues stamps that only grow, also when the wall clock goes back", () => {
+  it("issues stamps that only grow, also when the wall clock goes back", async () => {
     const walls = fc.array(fc.integer({ min: -20_000, max: 20_000 }), { minLength: 2 });
-    fc.assert(
+    await fc.assert(
       fc.property(walls, (offsets) => {
         const clock = new HybridClock({ node: "a", highWater: 0 });
         const times = offsets.map((offset) => issue(clock, T0 + offset).time);

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { EMPTY_DIGEST, MerkleSearchTree, type Digester, type KeyRange } from "./tree.ts";
 
@@ -38,8 +38,8 @@ describe.each([
   ["sixteen keys a page", sha],
   ["deep", deep],
 ])("a tree, %s", (_name, digester) => {
-  it("has the same root for the same keys, whatever was added and removed before", () => {
-    fc.assert(
+  it("has the same root for the same keys, whatever was added and removed before", async () => {
+    await fc.assert(
       fc.property(fc.array(anyChange, { maxLength: 80 }), (changes) => {
         const tree = new MerkleSearchTree(digester);
         const model = new Map<string, string>();
@@ -74,8 +74,8 @@ describe.each([
     );
   });
 
-  it("has different roots for different keys or digests", () => {
-    fc.assert(
+  it("has different roots for different keys or digests", async () => {
+    await fc.assert(
       fc.property(
         fc.dictionary(anyKey, anyDigest),
         fc.dictionary(anyKey, anyDigest),
@@ -89,8 +89,8 @@ describe.each([
     );
   });
 
-  it("gives a range the digest of a tree with only its keys, without changing", () => {
-    fc.assert(
+  it("gives a range the digest of a tree with only its keys, without changing", async () => {
+    await fc.assert(
       fc.property(fc.dictionary(anyKey, anyDigest), anyRange, (entries, range) => {
         const model = new Map(Object.entries(entries));
         const tree = treeOf(model, digester);

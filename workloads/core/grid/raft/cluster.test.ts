@@ -1,6 +1,6 @@
 // Runs random clusters under faults. testing/cluster.ts describes the actions and the checks.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
@@ -41,10 +41,10 @@ describe("a cluster under faults", () => {
     for (const [what, count] of total) expect([what, count > 5]).toEqual([what, true]);
   });
 
-  it("keeps its promises for any sequence of actions", () => {
+  it("keeps its promises for any sequence of actions", async () => {
     const number = fc.nat(1_000_000);
     const actions = fc.array(fc.tuple(number, number, number), { minLength: 50, maxLength: 400 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 5 }), fc.nat(1000), actions, (voters, seed, list) => {
         const cluster = new Cluster(seededRng(seed), voters);
         for (const [what, a, b] of list) cluster.act(what, a, b);

@@ -1,6 +1,6 @@
 // Frames and records survive a round trip, and malformed bytes are rejected.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { joined } from "#api/base/index.ts";
 
@@ -179,16 +179,16 @@ function frameBytes(from: Frame): Uint8Array {
 }
 
 describe("frames", () => {
-  it("are read as they were written", () => {
-    fc.assert(
+  it("are read as they were written", async () => {
+    await fc.assert(
       fc.property(frame, (each) => {
         expect(decodeFrame(frameBytes(each))).toEqual({ kind: "decoded", value: each });
       }),
     );
   });
 
-  it("are rejected if anything is missing or added", () => {
-    fc.assert(
+  it("are rejected if anything is missing or added", async () => {
+    await fc.assert(
       fc.property(frame, fc.nat(), (each, at) => {
         const bytes = frameBytes(each);
         const cut = bytes.subarray(0, at % bytes.byteLength);
@@ -198,13 +198,13 @@ describe("frames", () => {
     );
   });
 
-  it("never throw on arbitrary bytes, and can be encoded again once decoded", () => {
+  it("never throw on arbitrary bytes, and can be encoded again once decoded", async () => {
     const damaged = fc.tuple(frame, fc.nat(), fc.nat(255)).map(([each, at, byte]) => {
       const bytes = frameBytes(each);
       bytes[at % bytes.byteLength] = byte;
       return bytes;
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(damaged, fc.uint8Array({ maxLength: 80 })), (bytes) => {
         const decoded = decodeFrame(bytes);
         if (decoded.kind === "decoded") {
@@ -257,16 +257,16 @@ describe("frames", () => {
 });
 
 describe("records", () => {
-  it("are read as they were written", () => {
-    fc.assert(
+  it("are read as they were written", async () => {
+    await fc.assert(
       fc.property(record, (each) => {
         expect(decodeRecord(encode(each))).toEqual({ kind: "decoded", value: each });
       }),
     );
   });
 
-  it("are rejected if anything is missing, and never throw", () => {
-    fc.assert(
+  it("are rejected if anything is missing, and never throw", async () => {
+    await fc.assert(
       fc.property(record, fc.nat(), fc.nat(255), (each, at, byte) => {
         const bytes = encode(each);
         expect(decodeRecord(bytes.subarray(0, at % bytes.byteLength)).kind).toBe("reject");
@@ -278,8 +278,8 @@ describe("records", () => {
 });
 
 describe("the core's own entries", () => {
-  it("survive a round trip, and are rejected if malformed", () => {
-    fc.assert(
+  it("survive a round trip, and are rejected if malformed", async () => {
+    await fc.assert(
       fc.property(change, data, (each, noise) => {
         expect(decodeConfigChange(encodeConfigChange(each))).toEqual(each);
         const longer = Uint8Array.of(...encodeConfigChange(each), 1);

@@ -1,6 +1,6 @@
 // Tests the log at the boundary between durable and unwritten entries.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { Persist, Snapshot, SnapshotHandle } from "./index.ts";
 import { foundingBase, makeConfiguration, MemoryLog } from "./index.ts";
@@ -140,7 +140,7 @@ describe("the log", () => {
     expect(() => log.appliedTo(5)).toThrow("never handed out");
   });
 
-  it("is what a plain list would be, whatever is appended, replaced and written", () => {
+  it("is what a plain list would be, whatever is appended, replaced and written", async () => {
     const actions = fc.array(
       fc.oneof(
         fc.record({ kind: fc.constant("append" as const), at: fc.nat(9), count: fc.nat(3) }),
@@ -149,7 +149,7 @@ describe("the log", () => {
       ),
       { maxLength: 40 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(actions, (list) => {
         const { disk, log, termsOf } = make();
         let model: number[] = [];

@@ -1,6 +1,6 @@
 // Tests membership changes by examples, and the quorum overlap that makes them safe.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { ConfigChange, Configuration, MemberChange, MemberId } from "./index.ts";
 import { changeConfiguration, isJoint, makeConfiguration, membersOf } from "./index.ts";
@@ -67,7 +67,7 @@ describe("a change of members", () => {
     expect(changeConfiguration(config, change).kind).toBe("rejected");
   });
 
-  it("always keeps the old and the new majorities overlapping", () => {
+  it("always keeps the old and the new majorities overlapping", async () => {
     const kinds = fc.constantFrom("add-voter" as const, "add-learner" as const, "remove" as const);
     const one = fc.record({ kind: kinds, member: fc.constantFrom(...ALL) });
     const changes = fc.record({
@@ -75,7 +75,7 @@ describe("a change of members", () => {
       changes: fc.array(one, { maxLength: 3 }),
     });
     const sets = fc.tuple(fc.subarray(ALL), fc.subarray(ALL));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(changes, { maxLength: 6 }), sets, (list, [left, right]) => {
         let config: Configuration = abc;
         for (const change of list) {

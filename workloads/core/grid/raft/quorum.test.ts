@@ -1,6 +1,6 @@
 // Compares the quorum functions with a slow, obvious implementation.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { makeConfiguration, type MemberId } from "./index.ts";
 import { isQuorum, quorumValue, voteResult } from "./quorum.ts";
@@ -22,8 +22,8 @@ function obvious(set: readonly MemberId[], reached: (member: MemberId) => number
 }
 
 describe("a majority", () => {
-  it("reaches the value that plain counting gives, in both halves", () => {
-    fc.assert(
+  it("reaches the value that plain counting gives, in both halves", async () => {
+    await fc.assert(
       fc.property(voters, voters, values, (incoming, outgoing, list) => {
         const config = { ...makeConfiguration(incoming), outgoing };
         const reached = (member: MemberId): number => list[ALL.indexOf(member)] ?? 0;
@@ -33,12 +33,12 @@ describe("a majority", () => {
     );
   });
 
-  it("decides a vote only if the missing votes cannot change the result", () => {
+  it("decides a vote only if the missing votes cannot change the result", async () => {
     const votes = fc.array(fc.constantFrom(true, false, undefined), {
       minLength: ALL.length,
       maxLength: ALL.length,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(voters, voters, votes, (incoming, outgoing, list) => {
         const config = { ...makeConfiguration(incoming), outgoing };
         const known = new Map<MemberId, boolean>();
@@ -57,8 +57,8 @@ describe("a majority", () => {
     );
   });
 
-  it("always shares a member with another one", () => {
-    fc.assert(
+  it("always shares a member with another one", async () => {
+    await fc.assert(
       fc.property(voters, voters, voters, (incoming, one, two) => {
         fc.pre(incoming.length > 0);
         const config = makeConfiguration(incoming);

@@ -1,7 +1,7 @@
 // Tests exactly-once execution: an example per rule, and a randomly retrying client compared with a
 // plain counter.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
 
@@ -142,8 +142,8 @@ describe("an idempotency key", () => {
     expect(runs()).toBe(1);
   });
 
-  it("keeps any fingerprint and any result", () => {
-    fc.assert(
+  it("keeps any fingerprint and any result", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "grapheme" }), fc.uint8Array(), (fingerprint, result) => {
         const table = new SessionTable(settings);
         const apply = (text: string) => table.apply(1, keyed("k", text), () => result);
@@ -193,11 +193,11 @@ describe("a table", () => {
     expect(target.table.keyCount).toBe(1);
   });
 
-  it("takes no bytes that are not a table, and stays as it is", () => {
+  it("takes no bytes that are not a table, and stays as it is", async () => {
     const { table } = counted();
     table.register(0, "s");
     const before = table.encode();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 30 }), fc.nat(), (noise, at) => {
         const cut = before.subarray(0, at % before.byteLength);
         expect(table.absorb(cut)).toBe(false);
@@ -207,9 +207,9 @@ describe("a table", () => {
     expect(table.encode()).toEqual(before);
   });
 
-  it("does every request exactly once for a client that repeats at random", () => {
+  it("does every request exactly once for a client that repeats at random", async () => {
     const sends = fc.array(fc.tuple(fc.nat(6), fc.nat(3)), { maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(sends, (list) => {
         const { table, apply } = counted();
         table.register(0, "s");
@@ -284,7 +284,7 @@ const identities = fc.oneof(
 );
 
 describe("a table that is kept as records", () => {
-  it("is restored by a restart and then behaves the same", () => {
+  it("is restored by a restart and then behaves the same", async () => {
     const steps = fc.array(
       fc.record({
         afterMs: fc.constantFrom(0, 0, 1, 400, 700),
@@ -293,7 +293,7 @@ describe("a table that is kept as records", () => {
       }),
       { maxLength: 40 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, fc.nat(40), (all, restartAt) => {
         const bounds = { ...DEFAULT_SESSION_SETTINGS, sessionTtlMs: 1_000, keyTtlMs: 900 };
         const settings = { ...bounds, sessionsMax: 3, windowMax: 3, keysMax: 2 };

@@ -1,11 +1,11 @@
 import { expect, it, jest } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { ChangeMap } from "./changed-scan.ts";
 
 const textOf = (number: number): string => String(number).padStart(5, "0");
 
-it("lists the changed keys of a range in order, while its index comes and goes", () => {
+it("lists the changed keys of a range in order, while its index comes and goes", async () => {
   const run = fc.record({ isSet: fc.boolean(), first: fc.nat(300), count: fc.nat(200) });
   const step = fc.record({ run, start: fc.nat(500), end: fc.nat(500) });
   const property = fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
@@ -20,7 +20,7 @@ it("lists the changed keys of a range in order, while its index comes and goes",
       expect(changes.keysIn(textOf(start), textOf(end))).toEqual(want);
     }
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 it("does not go through all changes for each scan", () => {

@@ -1,6 +1,6 @@
 // Expiry of objects and entries looks the same to readers before and after the sweep.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { utf8Encode } from "#api/base/index.ts";
 
@@ -138,8 +138,8 @@ describe("sweeping expired data", () => {
     maxLength: 12,
   });
 
-  it("is invisible to readers and changes no outcome", () => {
-    fc.assert(
+  it("is invisible to readers and changes no outcome", async () => {
+    await fc.assert(
       fc.property(steps, (all) => {
         const tidy = new Model();
         const lazy = new Model();

@@ -1,6 +1,6 @@
 // Tests the validation of names, and the encodings of cursors and sealed values.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { decodeCursor, encodeCursor, pageLimit } from "./cursor.ts";
 import { parseEntryKey } from "./names.ts";
@@ -27,8 +27,8 @@ describe("cursors", () => {
     expect(decodeCursor({ kind: "objects" }, encodeCursor({ kind: "objects" }, "o"))).toBe("o");
   });
 
-  it("reject garbage", () => {
-    fc.assert(
+  it("reject garbage", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (garbage) => {
         const position = decodeCursor({ kind: "objects" }, garbage);
         expect(typeof position === "string" ? position.length : 1).toBeGreaterThan(0);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { utf8Encode } from "#api/base/index.ts";
 
@@ -30,8 +30,8 @@ describe("keys of the store", () => {
     expect([...key]).toEqual([1, 2, 3, 4, 0x61, 0x62, 0, RECORD_KIND.entry, 0x4b]);
   });
 
-  it("parse back into their parts", () => {
-    fc.assert(
+  it("parse back into their parts", async () => {
+    await fc.assert(
       fc.property(anyId, anyKey, (id, key) => {
         const want = { id, kind: RECORD_KIND.entry, entryKey: key };
         expect(parseKey(entryKey(7, id, key))).toEqual(want);
@@ -40,8 +40,8 @@ describe("keys of the store", () => {
     );
   });
 
-  it("sort ids as their bytes, each with all its records in one run", () => {
-    fc.assert(
+  it("sort ids as their bytes, each with all its records in one run", async () => {
+    await fc.assert(
       fc.property(anyId, anyId, anyKey, (a, b, key) => {
         fc.pre(a !== b);
         const [low, high] = compareText(a, b) < 0 ? [a, b] : [b, a];
@@ -64,8 +64,8 @@ describe("keys of the store", () => {
     expect(compareBytes(systemKey("format"), afterShard(SYSTEM_SHARD))).toBeLessThan(0);
   });
 
-  it("range over exactly the entries with a prefix after a key", () => {
-    fc.assert(
+  it("range over exactly the entries with a prefix after a key", async () => {
+    await fc.assert(
       fc.property(fc.array(anyKey), anyKey, anyKey, (keys, prefix, after) => {
         const { start, end } = entryRange(1, "o", { prefix, after });
         const found = keys.filter((key) => {
@@ -79,8 +79,8 @@ describe("keys of the store", () => {
     );
   });
 
-  it("compare texts as their UTF-8", () => {
-    fc.assert(
+  it("compare texts as their UTF-8", async () => {
+    await fc.assert(
       fc.property(anyKey, anyKey, (a, b) => {
         const want = Math.sign(compareBytes(utf8Encode(a), utf8Encode(b)));
         expect(Math.sign(compareText(a, b))).toBe(want);

@@ -1,6 +1,6 @@
 // Table tests of writes: the stored state, the request, and the expected state afterwards.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { compareText } from "./keys.ts";
 import type { ObjectReader } from "./changes.ts";
@@ -282,14 +282,14 @@ describe("a write to an object", () => {
     expect(model.record(id)).toMatchObject({ version: 43 });
   });
 
-  it("does the same whether entries are inline or not", () => {
+  it("does the same whether entries are inline or not", async () => {
     const key = fc.constantFrom("a", "B", "b", "\u{1f600}", "\uffee");
     const value = fc.constantFrom("1", "22", "y".repeat(120));
     const command = fc.oneof(
       fc.record({ sets: fc.dictionary(key, value), deletes: fc.array(key) }),
       fc.constant("delete" as const),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 30 }), fc.boolean(), (commands, spill) => {
         const model = new Model();
         let expected: Map<string, string> | undefined;

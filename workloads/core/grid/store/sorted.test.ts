@@ -1,6 +1,6 @@
 // Compares the ordered map and the merged read with naive implementations.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
@@ -66,10 +66,10 @@ describe("a merged reading", () => {
     value: fc.option(fc.constantFrom(1, 2, 3)),
   });
 
-  it("shows the newest of every key, in both directions, in pages of any size", () => {
+  it("shows the newest of every key, in both directions, in pages of any size", async () => {
     const layers = fc.array(fc.array(write, { maxLength: 12 }), { minLength: 1, maxLength: 3 });
     const options = { reverse: fc.boolean(), limit: fc.integer({ min: 1, max: 5 }) };
-    fc.assert(
+    await fc.assert(
       fc.property(layers, fc.record(options), (given, how) => {
         const model = new Map<string, number>();
         const overlays = given.map((writes) => {

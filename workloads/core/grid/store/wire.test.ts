@@ -1,7 +1,7 @@
 // Compares the partial protobuf readers and writers with the full protobuf library.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import {
   BatchSetValuesRequestSchema,
@@ -100,8 +100,8 @@ describe("a field of a writer", () => {
     expect(Buffer.compare(new WireWriter().rope(4, parts).finish(), copied)).toBe(0);
   });
 
-  it("that is a text has its UTF-8 bytes", () => {
-    fc.assert(
+  it("that is a text has its UTF-8 bytes", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "binary", maxLength: 300 }), (text) => {
         const written = new WireWriter(1).text(5, text).varint(6, 1).finish();
         const bytes = Buffer.from(text, "utf8");
@@ -150,8 +150,8 @@ describe("a reader", () => {
     expect(read(message)).toBeUndefined();
   });
 
-  it("never reads beyond its input", () => {
-    fc.assert(
+  it("never reads beyond its input", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const fields = new WireReader(bytes);
         let seen = 0;
@@ -164,8 +164,8 @@ describe("a reader", () => {
 });
 
 describe("requests", () => {
-  it("Get and Delete", () => {
-    fc.assert(
+  it("Get and Delete", async () => {
+    await fc.assert(
       fc.property(fc.record({ ...address, expected: version }), ({ expected: at, ...given }) => {
         const message = { ...given, expectedObjectVersion: BigInt(at) };
         const encoded = toBinary(
@@ -178,8 +178,8 @@ describe("requests", () => {
     );
   });
 
-  it("Set and Merge", () => {
-    fc.assert(
+  it("Set and Merge", async () => {
+    await fc.assert(
       fc.property(fc.record({ ...address, entries: values }), ({ entries, ...given }) => {
         const partitionId = given.partitionId & 0x7fff_ffff;
         const request = create(SetObjectRequestSchema, {
@@ -195,8 +195,8 @@ describe("requests", () => {
     );
   });
 
-  it("SetValue, GetValue, InvokeObj", () => {
-    fc.assert(
+  it("SetValue, GetValue, InvokeObj", async () => {
+    await fc.assert(
       fc.property(fc.record({ ...address, key: name, value }), ({ key, value: v, ...given }) => {
         const small = { ...given, partitionId: given.partitionId & 0x7fff_ffff };
         const set = create(SetKeyRequestSchema, { ...small, key, value: v });
@@ -218,9 +218,9 @@ describe("requests", () => {
     );
   });
 
-  it("BatchSetValues", () => {
+  it("BatchSetValues", async () => {
     const shape = fc.record({ ...address, values, deleteKeys: fc.array(name) });
-    fc.assert(
+    await fc.assert(
       fc.property(shape, ({ values: entries, deleteKeys, ...given }) => {
         const message = { ...given, values: entries, deleteKeys };
         const request = create(BatchSetValuesRequestSchema, message);
@@ -232,8 +232,8 @@ describe("requests", () => {
     );
   });
 
-  it("listings", () => {
-    fc.assert(
+  it("listings", async () => {
+    await fc.assert(
       fc.property(fc.record({ ...address, prefix: name, limit: u32, cursor: bytes }), (given) => {
         const { prefix, limit, cursor, ...to } = given;
         const values = create(ListValuesRequestSchema, { ...to, keyPrefix: prefix, limit, cursor });
@@ -267,9 +267,9 @@ describe("requests", () => {
     expect(decoded?.partition).toBeGreaterThan(2 ** 32);
   });
 
-  it("never throw on bytes that are no message", () => {
+  it("never throw on bytes that are no message", async () => {
     const decoders = [decodeSetRequest, decodeBatchRequest, decodeListValuesRequest];
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, (garbage) => {
         for (const decode of decoders) decode(garbage);
         scanFields(garbage, () => undefined);
@@ -282,8 +282,8 @@ describe("requests", () => {
 });
 
 describe("replies", () => {
-  it("an object", () => {
-    fc.assert(
+  it("an object", async () => {
+    await fc.assert(
       fc.property(values, name, u32, version, (entries, cls, partition, at) => {
         const items = Object.entries(entries).map(([key, v]) => ({ key, value: encodeVal(v) }));
         const view = { cls, partition, id: "o", version: at, entries: items, event: undefined };

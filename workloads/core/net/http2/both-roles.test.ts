@@ -1,7 +1,7 @@
 // Connects our client and our server through a wire that splits and delays bytes at random. Every
 // request must be echoed unchanged, in any mix of sizes, holds and congestion.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { FieldList, Stream, StreamListener } from "./index.ts";
 import { Connection, encodeFields, fieldOf, HpackEncoder, Http2Code } from "./index.ts";
@@ -166,8 +166,8 @@ function run(world: World): { heard: readonly Heard[]; ended: readonly string[] 
 }
 
 describe("a client and a server of ours", () => {
-  it("understand each other, however the bytes are cut", () => {
-    fc.assert(
+  it("understand each other, however the bytes are cut", async () => {
+    await fc.assert(
       fc.property(worlds, (world) => {
         const { heard, ended } = run(world);
         for (const [at, request] of world.requests.entries()) {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { encodeFields, Http2Code, PREFACE } from "./index.ts";
 import { Flag, FrameType, INT31_MAX, Setting } from "./protocol.ts";
@@ -244,8 +244,8 @@ describe("garbage", () => {
   );
   const noise = fc.array(fc.oneof(any, { arbitrary: likely, weight: 10 }), { maxLength: 30 });
 
-  it.each(["server", "client"] as const)("never confuses a %s", (role) => {
-    fc.assert(
+  it.each(["server", "client"] as const)("never confuses a %s", async (role) => {
+    await fc.assert(
       fc.property(noise, fc.uint8Array({ maxLength: 100 }), (frames, rest) => {
         const subject = Subject.greeted(role);
         subject.onOpened = (stream) => stream.sendFields(OK, stream.id === 3);

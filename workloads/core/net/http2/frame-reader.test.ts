@@ -1,5 +1,5 @@
 import { expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { FrameReader } from "./frame-reader.ts";
 import { Flag, FrameType } from "./protocol.ts";
@@ -25,7 +25,7 @@ function heard(chunks: readonly Uint8Array[]): readonly string[] {
   return [...seen, ...[...data].map(([id, bytes]) => `${id} ${bytes} ends ${ends.get(id)}`)];
 }
 
-it("finds the same however the stream is cut, and an end only behind all data", () => {
+it("finds the same however the stream is cut, and an end only behind all data", async () => {
   const stream = concat([
     frame(FrameType.ping, Flag.none, 0, [1, 2, 3, 4, 5, 6, 7, 8]),
     frame(FrameType.data, Flag.none, 1, [10, 11, 12, 13, 14, 15]),
@@ -38,7 +38,7 @@ it("finds the same however the stream is cut, and an end only behind all data", 
   expect(whole).toContain(
     `1 ${Buffer.of(10, 11, 12, 13, 14, 15, 16, 17, 18, 19).toString("hex")} ends 20`,
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 12 })), (sizes) => {
       const chunks: Uint8Array[] = [];
       let at = 0;

@@ -1,14 +1,14 @@
 import { expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { UnsentQueue } from "./unsent.ts";
 
-it("returns its items in order, in pieces of any size", () => {
+it("returns its items in order, in pieces of any size", async () => {
   const steps = fc.array(fc.oneof(fc.record({ add: fc.nat(9) }), fc.record({ take: fc.nat(9) })), {
     maxLength: 600,
     size: "max",
   });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => {
       const queue = new UnsentQueue();
       const left: number[][] = [];

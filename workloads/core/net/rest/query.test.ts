@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import {
   decodeCursor,
@@ -38,8 +38,8 @@ describe("rows", () => {
 });
 
 describe("cursor", () => {
-  it("round-trips any bytes as base64url without padding", () => {
-    fc.assert(
+  it("round-trips any bytes as base64url without padding", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const text = encodeCursor(bytes);
         expect(text).toMatch(/^[A-Za-z0-9_-]*$/);

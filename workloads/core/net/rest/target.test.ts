@@ -1,6 +1,6 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { SetKeyRequestSchema, SetObjectRequestSchema } from "#api/gen/oprc-data_pb.ts";
@@ -38,8 +38,8 @@ describe("scanTarget", () => {
     expect(scanTarget(Method.GET, Uint8Array.of(0x18, 0x07, 0x22, 0x01, 0x78))?.object).toBe("x");
   });
 
-  it("reads what the generated code writes, for any request", () => {
-    fc.assert(
+  it("reads what the generated code writes, for any request", async () => {
+    await fc.assert(
       fc.property(
         fc.record({
           clsId: fc.string({ unit: "grapheme" }),
@@ -64,8 +64,8 @@ describe("scanTarget", () => {
     );
   });
 
-  it("never throws on bytes that are no message", () => {
-    fc.assert(
+  it("never throws on bytes that are no message", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         scanTarget(Method.SET, bytes);
       }),

@@ -1,7 +1,7 @@
 // Tests the codec with batches captured between a client and a router of Zenoh's own runtime
 // (1.10.2), and with property tests of reading and writing.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { utf8Encode } from "#api/base/index.ts";
 
@@ -272,8 +272,8 @@ const anyFragment: fc.Arbitrary<TransportMessage> = fc.record({
 });
 
 describe("reading and writing", () => {
-  it("every message is read as it was written", () => {
-    fc.assert(
+  it("every message is read as it was written", async () => {
+    await fc.assert(
       fc.property(anyMessage, (message) => {
         const reader = new Reader(encodeMessage(message));
         expect(readMessage(reader)).toEqual(message);
@@ -282,8 +282,8 @@ describe("reading and writing", () => {
     );
   });
 
-  it("frames hold messages one after the other", () => {
-    fc.assert(
+  it("frames hold messages one after the other", async () => {
+    await fc.assert(
       fc.property(fc.array(anyMessage, { maxLength: 5 }), anyId, (inside, sequence) => {
         const payload = new Uint8Array(Buffer.concat(inside.map(encodeMessage)));
         const frame = encodeTransport({ kind: "frame", isReliable: true, sequence, payload });
@@ -293,16 +293,16 @@ describe("reading and writing", () => {
     );
   });
 
-  it("fragments are read as they were written", () => {
-    fc.assert(
+  it("fragments are read as they were written", async () => {
+    await fc.assert(
       fc.property(anyFragment, (fragment) => {
         expect(decodeBatch(encodeTransport(fragment))).toEqual([fragment]);
       }),
     );
   });
 
-  it("a message that was cut off is noticed, and nothing throws", () => {
-    fc.assert(
+  it("a message that was cut off is noticed, and nothing throws", async () => {
+    await fc.assert(
       fc.property(anyMessage, fc.double({ min: 0, max: 0.999, noNaN: true }), (message, share) => {
         const bytes = encodeMessage(message);
         const reader = new Reader(bytes.subarray(0, Math.floor(bytes.byteLength * share)));
@@ -312,8 +312,8 @@ describe("reading and writing", () => {
     );
   });
 
-  it("arbitrary bytes are read to their end or refused", () => {
-    fc.assert(
+  it("arbitrary bytes are read to their end or refused", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         decodeBatch(bytes);
       }),
@@ -321,8 +321,8 @@ describe("reading and writing", () => {
     );
   });
 
-  it("a stream is cut into its batches, wherever its chunks are split", () => {
-    fc.assert(
+  it("a stream is cut into its batches, wherever its chunks are split", async () => {
+    await fc.assert(
       fc.property(fc.array(anyPayload), fc.integer({ min: 1, max: 50 }), (batches, step) => {
         const stream = Buffer.concat(batches.map(withLength));
         const cutter = new BatchCutter();

@@ -1,6 +1,6 @@
 // Tests the session state machine against a minimal router that uses the same codec.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { utf8Encode } from "#api/base/index.ts";
 
@@ -221,8 +221,8 @@ describe("an open session", () => {
     expect(bed.said).toHaveLength(1);
   });
 
-  it("never throws, whatever comes", () => {
-    fc.assert(
+  it("never throws, whatever comes", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 20 }), (batches) => {
         const bed = Bed.open();
         for (const batch of batches) bed.step({ kind: "received", bytes: withLength(batch) });

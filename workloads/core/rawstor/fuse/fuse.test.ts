@@ -1,7 +1,7 @@
 // Tests with requests that are built byte by byte in the kernel's layout
 // (include/uapi/linux/fuse.h).
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import {
   decodeRequest,
@@ -84,9 +84,9 @@ describe("requests", () => {
     expect(decoded.data.buffer).toBe(bytes.buffer);
   });
 
-  it("never throw on garbage, and are none if their length is not that of the read", () => {
+  it("never throw on garbage, and are none if their length is not that of the read", async () => {
     expect(decodeRequest(request(15, range(0n, 1)).subarray(0, 70))).toBeUndefined();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(60), (bytes, opcode) => {
         decodeRequest(bytes);
         decodeRequest(request(opcode, Buffer.from(bytes)));

@@ -1,6 +1,6 @@
 // Byte examples of the protocol, and properties of the decoders.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { decodeListPage, encodeListPage } from "./listing.ts";
 import type { ObjectId, OstRequest, OstResponse } from "./protocol.ts";
@@ -112,8 +112,8 @@ describe("requests (A.3)", () => {
     expect(decodeRequests([bytesOf(hex)]).frames.map(plain)).toEqual([plain(request)]);
   });
 
-  it("come out whole however the bytes are split", () => {
-    fc.assert(
+  it("come out whole however the bytes are split", async () => {
+    await fc.assert(
       fc.property(
         fc.array(anyRequest, { maxLength: 8 }),
         fc.array(fc.nat(4096), { maxLength: 20 }),
@@ -136,8 +136,8 @@ describe("requests (A.3)", () => {
     );
   });
 
-  it("never throw on garbage", () => {
-    fc.assert(
+  it("never throw on garbage", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 64 })), (chunks) => {
         decodeRequests(chunks);
       }),

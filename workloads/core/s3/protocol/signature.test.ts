@@ -1,6 +1,6 @@
 // Signatures of requests and of chunks: the worked examples of the S3 API Reference, and fuzzing.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { signingHashes } from "#workloads/platform/hash/signing.ts";
 
@@ -72,18 +72,18 @@ describe("a signed request", () => {
     }
   });
 
-  it("is refused with any damaged character in its Authorization header", () => {
+  it("is refused with any damaged character in its Authorization header", async () => {
     const property = fc.property(damaged(HEADERS.authorization), (authorization) => {
       expect(verdictOf("/test.txt", { ...HEADERS, authorization })).not.toBe("accepted");
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 });
 
 describe("a presigned URL", () => {
   const host = { host: "s3.test" };
 
-  it("holds for any key until it expires", () => {
+  it("holds for any key until it expires", async () => {
     const unit = fc.constantFrom(..."a/.+ %?#&=*'~\n\0ü\u{1f600}");
     const property = fc.property(fc.string({ unit }), (key) => {
       const target = presigned(`/bucket/../${key}`);
@@ -91,14 +91,14 @@ describe("a presigned URL", () => {
       expect(verdictOf(target, host, NOW_MS + 60_000)).toBe("accepted");
       expect(verdictOf(target, host, NOW_MS + 60_001)).toBe("AccessDenied");
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("is refused with any damaged character", () => {
+  it("is refused with any damaged character", async () => {
     const property = fc.property(damaged(presigned("/bucket/key")), (target) => {
       expect(verdictOf(target, host)).not.toBe("accepted");
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 });
 
@@ -135,7 +135,7 @@ describe("an aws-chunked body", () => {
     "b6c6ea8a5354eaf15b3cb7646744f4275b71ea724fed81ceb9323e279d449df9",
   ]);
 
-  it("with signed chunks is decoded, but not with a damaged byte or without its end", () => {
+  it("with signed chunks is decoded, but not with a damaged byte or without its end", async () => {
     const body = `${signed.chunks}\r\n`;
     expect(decode(signed.options, body, 7)).toBe(`${data}|`);
     const tailStart = body.length - 1250;
@@ -145,7 +145,7 @@ describe("an aws-chunked body", () => {
       fc.integer({ min: 1, max: 200 }).map((cut) => body.slice(0, -cut)),
     );
     const property = fc.property(wrong, (each) => !decode(signed.options, each).includes("|"));
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
   it("with a signed trailer is decoded, but not with another checksum", () => {
@@ -164,17 +164,17 @@ describe("an aws-chunked body", () => {
     expect(decode(options, body.replace("sOO8", "tOO8"))).toBe("SignatureDoesNotMatch");
   });
 
-  it("is decoded alike however the network splits it", () => {
+  it("is decoded alike however the network splits it", async () => {
     const chunk = fc.string({ unit: "binary-ascii", minLength: 1, maxLength: 40 });
     const property = fc.property(fc.array(chunk), fc.integer({ min: 1, max: 50 }), (all, step) => {
       const framed = all.map((each) => `${each.length.toString(16)}\r\n${each}\r\n`).join("");
       const options = { decodedBytes: all.join("").length, trailer, signing: undefined };
       expect(decode(options, `${framed}0\r\n${trailer}:x\r\n\r\n`, step)).toBe(`${all.join("")}|x`);
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("yields exactly its stated size or is refused, whatever pieces it is made of", () => {
+  it("yields exactly its stated size or is refused, whatever pieces it is made of", async () => {
     const unit = fc.constantFrom("1\r\na\r\n", "2\r\nab\r\n", "0\r\n\r\n", "1\r\n", "\r\n", "a");
     const bodies = fc.string({ unit, maxLength: 5 });
     const property = fc.property(bodies, fc.nat(2), (body, decodedBytes) => {
@@ -183,7 +183,7 @@ describe("an aws-chunked body", () => {
       expect(got).toHaveLength(decodedBytes + 1);
       expect(body).toMatch(/0(\r\n){2,}$/);
     });
-    fc.assert(property, { ...RUNS, numRuns: 3000 });
+    await fc.assert(property, { ...RUNS, numRuns: 3000 });
   });
 
   it.each([

@@ -1,7 +1,7 @@
 // Tests the state machine of a Raft partition: exactly-once execution, stored results, and that a
 // restarted or refetched replica behaves like the others.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { joined, utf8Encode } from "#api/base/index.ts";
 import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
@@ -276,7 +276,7 @@ describe("an invocation that is remembered", () => {
 });
 
 describe("replicas", () => {
-  it("answer alike and hold the same, whenever one of them restarts", () => {
+  it("answer alike and hold the same, whenever one of them restarts", async () => {
     const steps = fc.array(
       fc.record({
         command: commands,
@@ -285,7 +285,7 @@ describe("replicas", () => {
       }),
       { maxLength: 30 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (all) => {
         const steady = new Replica(5);
         const other = new Replica(5);
@@ -303,8 +303,8 @@ describe("replicas", () => {
 });
 
 describe("forms", () => {
-  it("of commands come back as they were", () => {
-    fc.assert(
+  it("of commands come back as they were", async () => {
+    await fc.assert(
       fc.property(commands, (command) => {
         expect(decodeCommand(joined(encodeCommand(command)))).toEqual(command);
       }),

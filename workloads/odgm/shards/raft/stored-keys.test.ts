@@ -1,6 +1,6 @@
 // Idempotency keys that are read from the store, beside those that the session table holds.
 import { expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { joined } from "#api/base/index.ts";
 import { DEFAULT_SESSION_SETTINGS } from "#workloads/core/grid/raft/index.ts";
@@ -80,14 +80,14 @@ function storing(settings = SETTINGS): Replica {
   return replica;
 }
 
-it("stored keys give the answers of keys in memory, through restarts and purges", () => {
+it("stored keys give the answers of keys in memory, through restarts and purges", async () => {
   const step = fc.record({
     afterMs: fc.constantFrom(0, 1, 499, 500),
     key: fc.constantFrom("k1", "k2", "k3"),
     fingerprint: fc.constantFrom("f", "f", "g"),
     before: fc.constantFrom("nothing", "switch", "restart", "purge"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 40 }), (steps) => {
       const [loading, other] = [new Replica(), new Replica()];
       for (const { afterMs, key, fingerprint, before } of steps) {

@@ -1,5 +1,5 @@
 import { expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { ROWS_MAX } from "#api/workload/oaas/classes/tables.ts";
 import { compareText } from "#workloads/core/grid/store/index.ts";
@@ -90,7 +90,7 @@ function listed(model: ReadonlyMap<string, unknown>, options: ListOptions): unkn
 
 it("behaves as a sorted map, within a call and across calls", async () => {
   const calls = fc.array(fc.array(operation, { maxLength: 8 }), { maxLength: 6 });
-  const property = fc.asyncProperty(calls, async (all) => {
+  const property = fc.property(calls, async (all) => {
     const { write, read } = open();
     const model = new Map<string, unknown>();
     for (const operations of all) {

@@ -1,5 +1,5 @@
 // Test support: documents that are sets of words, and histories of writes on several replicas.
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
 

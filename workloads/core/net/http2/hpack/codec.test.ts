@@ -1,6 +1,6 @@
 // Tests that the decoder refuses bad input safely, and decodes the output of the encoders.
 import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { DecodedBlock, FieldList } from "./index.ts";
 import { encodeFields, HpackDecoder, HpackEncoder } from "./index.ts";
@@ -60,8 +60,8 @@ describe("HpackDecoder", () => {
     expect(decoder.decode(bytesOf("be")).kind).toBe("compression");
   });
 
-  it("never throws, whatever it is given", () => {
-    fc.assert(
+  it("never throws, whatever it is given", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 5 }), (blocks) => {
         const decoder = newDecoder(200);
         for (const block of blocks) {
@@ -83,8 +83,8 @@ const fieldList: fc.Arbitrary<FieldList> = fc
   .map((pairs) => pairs.flat());
 
 describe("encodeFields", () => {
-  it("writes what the decoder reads, on any connection any number of times", () => {
-    fc.assert(
+  it("writes what the decoder reads, on any connection any number of times", async () => {
+    await fc.assert(
       fc.property(fieldList, (fields) => {
         const block = encodeFields(fields);
         const decoder = newDecoder();
@@ -108,7 +108,7 @@ describe("encodeFields", () => {
 });
 
 describe("HpackEncoder", () => {
-  it("writes what the decoder reads, while the peer changes the table's size", () => {
+  it("writes what the decoder reads, while the peer changes the table's size", async () => {
     const steps = fc.array(
       fc.record({
         sizes: fc.array(fc.integer({ min: 0, max: 5000 }), { maxLength: 3 }),
@@ -116,7 +116,7 @@ describe("HpackEncoder", () => {
       }),
       { maxLength: 12 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (blocks) => {
         const encoder = new HpackEncoder({ volatile: new Set(["x-a", "cookie"]) });
         const decoder = newDecoder();
