@@ -1,5 +1,5 @@
 // Real members of a private collection, and clients of the S3 index on them.
-import { writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { create } from "@bufbuild/protobuf";
@@ -61,7 +61,9 @@ export class IndexBed {
     ordinals = [...this.#founders.keys()],
   ): Promise<Index & IndexFeed> {
     const tlsDir = this.grid.tlsDir(identity);
-    writeFileSync(join(tlsDir, SERVER_IDENTITY_FILE), MEMBER);
+    const identityFile = join(tlsDir, SERVER_IDENTITY_FILE);
+    // A second write would empty the file while another client reads it.
+    if (!existsSync(identityFile)) writeFileSync(identityFile, MEMBER);
     const addresses = ordinals.map((ordinal) => this.grid.pod(ordinal).odgm.at("link"));
     const collection = COLLECTION;
     const index = await openOdgmIndex({
