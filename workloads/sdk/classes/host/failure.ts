@@ -45,12 +45,13 @@ export function isOverLimit(thrown: unknown): boolean {
 
 /** FILE:LINE of the first frame of the author's code in the stacks of these errors. */
 export function sourceOf(errors: readonly unknown[]): string | undefined {
-  // Frames of the platform are skipped. Its folder is either a tree of sources or holds bundles.
+  // Frames of the platform are skipped. They are in one folder of bundles, or in two of sources.
   const own = framesOf(new Error("own frame"))[0]?.file ?? "";
   const platform = own.replace(/(?:sdk.classes.host.)?[^/\\]+$/, "");
+  const folders = [platform, platform.replace(/workloads(?=.$)/, "api")];
   const frame = errors
     .flatMap(framesOf)
-    .find(({ file }) => !LIBRARY.test(file) && !file.startsWith(platform));
+    .find(({ file }) => !LIBRARY.test(file) && !folders.some((one) => file.startsWith(one)));
   return frame && `${frame.file.replace(/^.*[/\\]/, "")}:${frame.line}`;
 }
 
