@@ -5,6 +5,7 @@ import { describe, expect, it } from "@jest/globals";
 import ts from "typescript";
 
 import { compileCrds } from "./compile.ts";
+import { createTypeProgram } from "./program.ts";
 import { Sources } from "./source.ts";
 import { tagsOf } from "./tags.ts";
 
@@ -31,6 +32,12 @@ function messageOf(run: () => unknown): string {
   }
   throw new Error("nothing was refused");
 }
+
+it("reads a tsconfig with the defaults and options of TypeScript 5", () => {
+  const file = join(folder, "typescript-5", "loose.ts");
+  const tsconfig = join(folder, "typescript-5", "tsconfig.json");
+  expect(createTypeProgram({ files: [file], tsconfig }).getSourceFile(file)).toBeDefined();
+});
 
 describe("constructs without a structural form are refused with the line of their source", () => {
   const lines = readFileSync(join(folder, "kinds.ts"), "utf8").split("\n");

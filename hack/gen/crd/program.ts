@@ -27,6 +27,13 @@ const DEFAULT_OPTIONS: ts.CompilerOptions = {
   skipLibCheck: true,
 };
 
+/** The defaults of TypeScript 5, which a tsconfig may rely on, and which version 6 has changed. */
+const IMPLIED_OPTIONS: ts.CompilerOptions = {
+  types: ["*"],
+  strict: false,
+  noUncheckedSideEffectImports: false,
+};
+
 /** Options that concern emitting, or that apply only to the build of a whole project. */
 const DROPPED = [
   "out",
@@ -76,7 +83,8 @@ function optionsOf(tsconfig: string | undefined): ts.CompilerOptions {
   const wrong = parsed.errors.filter((error) => error.code !== 18003);
   if (wrong.length > 0) throw new Error(wrong.map(diagnosticText).join("\n"));
   const dropped = new Set<string>(DROPPED);
-  return Object.fromEntries(Object.entries(parsed.options).filter(([name]) => !dropped.has(name)));
+  const own = Object.entries(parsed.options).filter(([name]) => !dropped.has(name));
+  return { ...IMPLIED_OPTIONS, ...Object.fromEntries(own), ignoreDeprecations: "6.0" };
 }
 
 /** Formats a diagnostic as `file:line: message`. */
