@@ -145,6 +145,7 @@ export class ObjectTurns {
     this.#startWaiting(claim);
     this.#line.add(claim, this.#hasNestedCaller(claim));
     if (kind === "nested") this.#running?.claim.request.hurry?.();
+    else if (room === "plain") this.#overtake();
     this.advance();
     this.#setDeadline(claim);
     return () => this.#leave(claim);
@@ -193,7 +194,9 @@ export class ObjectTurns {
       if (failure === undefined) break;
       this.#sendAway(claim, failure);
     }
-    if (this.#running !== undefined) this.#overtake(this.#running);
+    const sinceMs = this.#running?.claim.sinceMs ?? Infinity;
+    const isNewer = (claim: Claim): boolean => claim.room === "plain" && claim.sinceMs > sinceMs;
+    if ([...this.#waiting].some(isNewer)) this.#overtake();
     this.advance();
   }
 
@@ -213,11 +216,10 @@ export class ObjectTurns {
    * Queues the running call again if it is passed over at its runner's window, where it would keep
    * the newer calls of the object waiting until its caller leaves.
    */
-  #overtake({ claim, turn }: { readonly claim: Claim; readonly turn: Turn }): void {
-    const isNewer = ({ room, sinceMs }: Claim): boolean =>
-      room === "plain" && sinceMs > claim.sinceMs;
-    if (claim.room !== "plain" || ![...this.#waiting].some(isNewer)) return;
-    if (claim.request.stepBack?.() !== true) return;
+  #overtake(): void {
+    if (this.#running === undefined) return;
+    const { claim, turn } = this.#running;
+    if (claim.room !== "plain" || claim.request.stepBack?.() !== true) return;
     (this.#lost ??= new LostCallers()).note(claim.sinceMs, this.#host.time.clock.monotonicMs());
     this.#startWaiting(claim);
     this.#line.addOldest(claim);

@@ -46,8 +46,8 @@ export interface TurnRequest {
   /** Called during the turn when a nested call begins to wait for it. */
   readonly hurry?: () => void;
   /**
-   * Called now and then while a newer call waits. True means that the run has not begun and was
-   * undone, so that the call waits for a turn again.
+   * Called when a newer call arrives, and now and then while it waits. True means that the run has
+   * not begun and was undone, so that the call waits for a turn again.
    */
   readonly stepBack?: () => boolean;
 }

@@ -396,3 +396,14 @@ it("hurries the running call when a nested one waits for it", () => {
   bed.take("a.in", { by: "b.1" });
   expect(hurry).toHaveBeenCalledTimes(1);
 });
+
+it("gives a new call the turn of one that is passed over at its runner, without a timer", () => {
+  let isPassedOver = false;
+  bed.take("a.1", { stepBack: () => isPassedOver });
+  bed.take("a.2");
+  expect(bed.after(0)).toEqual(["a.1"]);
+  jest.advanceTimersByTime(1_200);
+  isPassedOver = true;
+  bed.take("a.3");
+  expect(bed.after(0)).toEqual(["a.3"]);
+});
