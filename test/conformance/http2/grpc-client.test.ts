@@ -1,5 +1,8 @@
 // Tests our typed client against a grpc-js server: its requests, its handling of answers, and its
 // behaviour while the server is down.
+import { once } from "node:events";
+import { connect, createServer, type AddressInfo, type Socket } from "node:net";
+
 import { create } from "@bufbuild/protobuf";
 import type { ServerWritableStream } from "@grpc/grpc-js";
 import { Metadata, Server, ServerCredentials, status } from "@grpc/grpc-js";
@@ -182,4 +185,28 @@ describe("a server that is away", () => {
     const call = client.get(TO, options);
     await expect(call).rejects.toMatchObject({ message: "the client is closed" });
   });
+});
+
+it("leaves a server that falls silent between two calls, before the second is made", async () => {
+  const sockets: Socket[] = [];
+  const service = createServer((socket) => {
+    sockets.push(socket);
+    const upstream = connect(port, "127.0.0.1").on("error", () => socket.destroy());
+    socket.on("error", () => socket.destroy()).on("close", () => upstream.destroy());
+    socket.pipe(upstream).pipe(socket);
+  });
+  await once(service.listen(0, "127.0.0.1"), "listening");
+  const address = `127.0.0.1:${(service.address() as AddressInfo).port}`;
+  const watching = createGrpcClient(DataService, { address, silentMs: 200 });
+  const get = () => watching.get({ ...TO, objectId: "none" }, options);
+  try {
+    await expect(get()).rejects.toMatchObject({ status: status.NOT_FOUND });
+    const [first] = sockets;
+    first?.unpipe().resume();
+    await waitUntil(() => first?.closed === true, { what: "the move", deadlineMs: 4_000 });
+    await expect(get()).rejects.toMatchObject({ status: status.NOT_FOUND });
+  } finally {
+    watching.close();
+    service.close();
+  }
 });

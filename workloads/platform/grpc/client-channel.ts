@@ -17,7 +17,7 @@ const CLOSED = { isConnected: false, problem: "the client is closed" };
 /** The server of a channel. */
 export interface ChannelTarget extends DialTarget {
   /**
-   * How long a pod behind the address may be silent while it has calls; see {@link SilenceWatch}.
+   * How long a pod behind the address may be silent while it is in use; see {@link SilenceWatch}.
    * Set it only for our own servers, because others close a connection that pings this often.
    */
   readonly silentMs?: number | undefined;
@@ -82,6 +82,7 @@ export class ClientChannel {
   #watched(connection: ClientConnection): ClientConnection {
     const { silentMs } = this.#target;
     const isWatched = this.#watch?.connection === connection && !this.#watch.isOver;
+    if (this.#watch !== undefined) this.#watch.calledAtMs = performance.now();
     if (silentMs === undefined || isWatched) return connection;
     this.#watch?.stop();
     this.#watch = new SilenceWatch(connection, silentMs, {

@@ -7,6 +7,11 @@ const PING_AFTER_SHARE = 0.4;
 const REDIAL_FACTOR = 1.5;
 /** The time in which a server that has woken and accepted the new connection answers the old. */
 const GRACE_MS = 200;
+/**
+ * The watch goes on this long after a call. If the pod was a leader, the next call comes only after
+ * an election, and must not then wait for the silence to be noticed.
+ */
+const LINGER_MS = 10_000;
 
 /** The channel that a {@link SilenceWatch} guards. */
 export interface WatchedChannel {
@@ -16,7 +21,7 @@ export interface WatchedChannel {
 }
 
 /**
- * Moves a channel off a pod that has stopped answering, for as long as a connection has calls.
+ * Moves a channel off a pod that has stopped answering, for as long as a connection is in use.
  *
  * The kernel keeps the connections of a stopped process open. Ending them after a silence would
  * also fail the calls of a sole pod that was merely busy. So a silent connection is ended only
@@ -25,6 +30,8 @@ export interface WatchedChannel {
 export class SilenceWatch {
   /** Set by `stop`, and never reset. */
   isOver = false;
+  /** The start of the latest call, which the channel sets. */
+  calledAtMs = performance.now();
   readonly connection: ClientConnection;
   readonly #channel: WatchedChannel;
   readonly #silentMs: number;
@@ -48,7 +55,8 @@ export class SilenceWatch {
 
   #judge(quietMs: number): void {
     const { connection } = this;
-    if (connection.inflight === 0) this.stop();
+    const lingers = connection.isOpen && performance.now() < this.calledAtMs + LINGER_MS;
+    if (connection.inflight === 0 && !lingers) this.stop();
     else if (connection.heardAtMs !== this.#heardAtMs) {
       this.#heardAtMs = connection.heardAtMs;
       this.#pulse.heard();
