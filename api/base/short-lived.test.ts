@@ -3,7 +3,7 @@ import * as fc from "fast-check";
 
 import { shortLivedBytes, shortLivedCopy } from "./short-lived.ts";
 
-it("short-lived arrays are zeros, of the length asked for, and nobody else's", async () => {
+it("short-lived arrays are zeros, of the length asked for, and share no bytes", async () => {
   await fc.assert(
     fc.property(fc.array(fc.nat(5000), { maxLength: 40 }), (lengths) => {
       const arrays = lengths.map(shortLivedBytes);
