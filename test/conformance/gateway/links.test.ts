@@ -3,8 +3,7 @@
 // must end once, none may run twice, and a call reported as not sent must not have run. The faults
 // are seeded, but socket timing is not, so a seed that fails once may pass the next time.
 import { once } from "node:events";
-import { createServer, type ServerHttp2Session } from "node:http2";
-import type { AddressInfo } from "node:net";
+import { createServer, type AddressInfo, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 
 import { expect, it } from "@jest/globals";
@@ -210,9 +209,14 @@ it("ends every call once, and tells what surely did not leave", async () => {
 });
 
 it("opens no stream over a connection whose peer has said that it ends", async () => {
-  const server = createServer().listen(0, "127.0.0.1");
-  const sessions: ServerHttp2Session[] = [];
-  server.on("session", (session) => sessions.push(session));
+  // The peer keeps its side of the connection open, which Node's HTTP/2 server does not.
+  const settings = Buffer.from("000000040000000000", "hex");
+  const goaway = Buffer.from("0000080700000000000000000000000000", "hex");
+  const sockets: Socket[] = [];
+  const server = createServer({ allowHalfOpen: true }, (socket) => {
+    sockets.push(socket.resume());
+    socket.write(settings);
+  }).listen(0, "127.0.0.1");
   await once(server, "listening");
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   const heard: string[] = [];
@@ -225,9 +229,10 @@ it("opens no stream over a connection whose peer has said that it ends", async (
     closed: () => heard.push("gone"),
   });
   await waitUntil(() => channel.isReady, { what: "the connection", deadlineMs: 10_000 });
-  sessions[0]?.goaway();
+  sockets[0]?.write(goaway);
   await waitUntil(() => channel.isClosed, { what: "its end", deadlineMs: 10_000 });
   expect([channel.isReady, heard]).toEqual([false, ["ready"]]);
   channel.close();
+  sockets[0]?.destroy();
   server.close();
 });
