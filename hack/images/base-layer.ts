@@ -23,7 +23,7 @@ const NSSWITCH = "passwd: files\ngroup: files\nhosts: files dns\n";
 /** Libraries that a C library older than 2.34 loads at run time. Absent files are skipped. */
 const NAME_SERVICE = ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2"];
 /** Without it, the dynamic linker finds no library in a folder that ld.so.conf has added. */
-const LINKER_CACHE = "/etc/ld.so.cache";
+export const LINKER_CACHE = "/etc/ld.so.cache";
 
 /**
  * The base layer with the Node and the libraries of `system`, packed into `folder` unless that

@@ -7,7 +7,7 @@ import { basename, join, relative } from "node:path";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { check } from "#hack/cluster/run.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
-import { parseLdd, writeAtomic } from "#hack/images/base-layer.ts";
+import { LINKER_CACHE, parseLdd, writeAtomic } from "#hack/images/base-layer.ts";
 import { digestOf, packLayer, type LayerEntry } from "#hack/images/layer.ts";
 
 const FOLDER = join(import.meta.dirname, "..", "..", "..", ".build", "images");
@@ -46,6 +46,7 @@ export async function loadToolImage(
   if (image.programs.length > 0) {
     const { stdout } = await check(hostRunner, ["ldd", ...image.programs]);
     for (const library of parseLdd(stdout)) files.add(library);
+    if (existsSync(LINKER_CACHE)) files.add(LINKER_CACHE);
   }
   for (const folder of image.folders ?? []) {
     for (const file of await filesBelow(folder)) files.add(file);
