@@ -21,6 +21,7 @@ import {
   OBJECT_TRIGGER,
   principalOf,
 } from "#api/workload/oaas/access/principal.ts";
+import { CLIENT_HEADER } from "#api/workload/oaas/programs/function.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import { start as startProvider, type OidcProvider } from "#test/support/oidc-provider.ts";
 import { waitUntil } from "#test/support/wait.ts";
@@ -301,7 +302,11 @@ describe("the trigger of an object in another package", () => {
     expect(await statusOf("POST shop.Note/0/objects/x/invokes/any", headers)).toBe(401);
     await rest("POST shop.Note/0/objects/x/invokes/pay", headers);
     expect(member.calls.map((call) => call.headers)).toEqual([
-      { [PRINCIPAL]: "null", tracestate: "oaas=d3" },
+      {
+        [PRINCIPAL]: "null",
+        [CLIENT_HEADER]: expect.stringMatching(/^\d+$/),
+        tracestate: "oaas=d3",
+      },
     ]);
   });
 
