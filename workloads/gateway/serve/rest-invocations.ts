@@ -112,7 +112,8 @@ export function serveResult(call: RestCall, route: Result): void {
       } else if (status.state === InvocationState.RUNNING) {
         pending(call, route, "running");
       } else if (status.code !== 0) {
-        call.fault(restFromCall(status));
+        // The header tells a stored failure from one of this request, which is worth a retry.
+        call.fault(restFromCall(status), { [INVOCATION_STATE_HEADER]: "failed" });
       } else {
         answerInvocation(call, fromBinary(InvocationResponseSchema, status.response));
       }

@@ -250,9 +250,10 @@ export class RestCall {
     this.respond(200, { ...JSON_TYPE, ...headers }, text);
   }
 
-  fault(fault: RestFault): void {
+  fault(fault: RestFault, more?: Readonly<Record<string, string>>): void {
     const headers = {
       ...JSON_TYPE,
+      ...more,
       ...(fault.status === 401 ? { "www-authenticate": challengeOf(this.exchange) } : {}),
       ...(fault.allow === undefined ? {} : { allow: fault.allow }),
       ...(fault.retryAfterSeconds === undefined

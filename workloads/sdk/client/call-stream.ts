@@ -4,13 +4,17 @@ import type { EventSourceMessage } from "eventsource-parser";
 
 import { afterReset, type Reset } from "#api/workload/oaas/calls/streams.ts";
 
-import type { LastingRequest } from "./call.ts";
-import { faultInDoubt, interruptCall, isTemporary, randomKey, withKey } from "./call.ts";
-import { CallError, faultOf, networkFault, type Fault } from "./errors.ts";
-import { EVENT_STREAM, eventsOf } from "./events.ts";
-import { parseTyped, type Gateway } from "./gateway.ts";
+import { isTemporary } from "./attempts.ts";
+import { interruptCall, randomKey, withKey, type LastingRequest } from "./call.ts";
+import { CallError, faultOf, type Fault } from "./errors.ts";
+import { valuesOf } from "./events.ts";
+import { parseTyped, resumed, type Gateway } from "./gateway.ts";
 import { pause } from "./pause.ts";
+import { Recovery } from "./recovery.ts";
 import type { CallOptions, CallStream, StreamOptions } from "./remote.ts";
+
+/** How long a call that has begun outlasts the network. Its key is remembered twice as long. */
+const OFFLINE_MS = 1_800_000;
 
 interface Chunk {
   readonly step: string;
@@ -18,7 +22,7 @@ interface Chunk {
 }
 
 /** How a connection has ended. */
-type End = { readonly result: unknown } | { readonly fault: Fault };
+type End = { readonly result: unknown } | Fault;
 
 /** One call and its chunks. The call starts when the stream is first read. */
 export class FollowedCall implements CallStream<unknown, unknown> {
@@ -29,9 +33,10 @@ export class FollowedCall implements CallStream<unknown, unknown> {
   /** The chunks that are not withdrawn. They are kept only for `onReset`. */
   #chunks: Chunk[] = [];
   #cursor = "";
-  /** Set once the call may have begun, and whenever a connection has brought an event. */
-  #mayHaveRun = false;
-  #hasProgress = false;
+  /** Lasts across reads, so that the call is never sent as another caller. */
+  readonly #recovery: Recovery;
+  /** Set once the gateway has opened a stream. */
+  #hasBegun = false;
   /** True from the first read until an event shows that the call has begun, or the read ends. */
   #isStarting = false;
   /** Set when the call has succeeded. */
@@ -42,6 +47,8 @@ export class FollowedCall implements CallStream<unknown, unknown> {
     this.#gateway = gateway;
     this.#request = request;
     this.#options = options;
+    this.#recovery = new Recovery(gateway.session, { signal: options.signal });
+    this.#recovery.key = this.id;
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<unknown, void> {
@@ -68,67 +75,30 @@ export class FollowedCall implements CallStream<unknown, unknown> {
 
   /** Reads until the result, and yields the chunks if they are wanted. */
   async *#follow(wantsChunks: boolean): AsyncGenerator<unknown, void> {
+    const [gateway, recovery] = [this.#gateway, this.#recovery];
+    const { retryMs } = gateway.session;
     this.#isStarting = this.#cursor === "";
+    if (!this.#hasBegun) recovery.enter(this.#request.objectPath);
     try {
-      yield* this.#withRetries(wantsChunks);
+      while (this.#end === undefined) {
+        const { signal } = recovery.begin();
+        const request = withKey(resumed(this.#request, this.#cursor), this.id);
+        const end = yield* valuesOf(gateway, request, { recovery, signal }, (events) =>
+          this.#read(events, wantsChunks),
+        );
+        if ("result" in end) {
+          this.#end = end;
+          return;
+        }
+        const isOffline = this.#hasBegun && end.status === 0 && retryMs > 0;
+        const patienceMs = Math.max(retryMs, isOffline ? OFFLINE_MS : 0);
+        const goesOn = await recovery.retry(end, isTemporary(end), signal, patienceMs);
+        signal.throwIfAborted();
+        if (!goesOn) throw recovery.errorOf(end);
+      }
     } finally {
       this.#isStarting = false;
-    }
-  }
-
-  async *#withRetries(wantsChunks: boolean): AsyncGenerator<unknown, void> {
-    const { signal } = this.#options;
-    const { retryMs, canRenew } = this.#gateway;
-    let [retries, endMs, mayRenew] = [0, Infinity, canRenew];
-    while (this.#end === undefined) {
-      signal?.throwIfAborted();
-      this.#hasProgress = false;
-      const end = yield* this.#connect(wantsChunks);
-      if ("result" in end) {
-        this.#end = end;
-        return;
-      }
-      signal?.throwIfAborted();
-      const { fault } = end;
-      if (this.#hasProgress) [retries, endMs, mayRenew] = [0, Infinity, canRenew];
-      endMs = Math.min(endMs, performance.now() + retryMs);
-      const isOver = performance.now() + (fault.retryAfterMs ?? 0) >= endMs;
-      if (fault.status === 401 ? !mayRenew : isOver || !isTemporary(fault)) {
-        throw new CallError(this.#mayHaveRun ? faultInDoubt(fault) : fault, this.id);
-      }
-      mayRenew &&= fault.status !== 401;
-      this.#mayHaveRun ||= faultInDoubt(fault) === fault;
-      await pause(retries++, fault.retryAfterMs, signal);
-    }
-  }
-
-  async *#connect(wantsChunks: boolean): AsyncGenerator<unknown, End> {
-    const gateway = this.#gateway;
-    const { signal } = this.#options;
-    const resuming = this.#cursor === "" ? {} : { "last-event-id": this.#cursor };
-    const own = { ...this.#request.headers, ...resuming, accept: EVENT_STREAM };
-    const request = withKey({ ...this.#request, headers: own }, this.id);
-    const closing = new AbortController();
-    const close = (): void => closing.abort();
-    signal?.addEventListener("abort", close);
-    try {
-      const headers = await gateway.authorize(request);
-      const batches = eventsOf(gateway.send(request, headers, closing.signal), closing);
-      const lost = (cause: unknown): Fault => networkFault(gateway.url, cause);
-      for (;;) {
-        const next = await batches
-          .next()
-          .catch((cause: unknown) => ({ done: true as const, value: lost(cause) }));
-        if (next.done === true) return { fault: next.value ?? lost("the stream has ended early") };
-        this.#mayHaveRun = true;
-        // A gateway that only reports an error has made no progress.
-        this.#hasProgress ||= next.value[0]?.event !== "error";
-        const end = yield* this.#read(next.value, wantsChunks);
-        if (end !== undefined) return end;
-      }
-    } finally {
-      signal?.removeEventListener("abort", close);
-      close();
+      recovery.end();
     }
   }
 
@@ -136,9 +106,17 @@ export class FollowedCall implements CallStream<unknown, unknown> {
     events: readonly EventSourceMessage[],
     wantsChunks: boolean,
   ): Generator<unknown, End | undefined> {
+    const recovery = this.#recovery;
+    recovery.mayHaveRun = true;
+    // A gateway that only reports an error has made no progress.
+    if (events[0]?.event !== "error") {
+      this.#hasBegun = true;
+      recovery.leave();
+      recovery.progress();
+    }
     for (const { event, id, data } of events) {
       if (event === "result") return { result: parseTyped(data) };
-      if (event === "error") return { fault: faultOfEvent(data) };
+      if (event === "error") return faultOfEvent(data);
       this.#cursor = id ?? this.#cursor;
       this.#isStarting = false;
       if (!wantsChunks) continue;

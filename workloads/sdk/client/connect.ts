@@ -6,10 +6,12 @@ import { Gateway, requestOf, segment, type ConnectOptions } from "./gateway.ts";
 import { methodsBy } from "./method-proxy.ts";
 import type {
   CallOptions,
+  Connection,
   Remote,
   Started,
   Streamed,
   StreamOptions,
+  Token,
   Untyped,
   Watched,
   WatchOptions,
@@ -31,6 +33,21 @@ export interface Client {
   object<T = Untyped>(cls: string, id: string, options?: ObjectOptions): Remote<T>;
   /** Returns a proxy for the stateless methods of a class. Throws like `object`. */
   class<T = Untyped>(cls: string): Remote<T>;
+}
+
+/** A {@link Client} with its caller and its connection. */
+export interface GatewayClient extends Client {
+  /** `retrying` while a call or subscription is; else `live` or `closed`. Replaced at each change. */
+  readonly connection: Connection;
+  /** Calls the listener after each change of `connection`, until the returned function is called. */
+  readonly onConnection: (listener: (connection: Connection) => void) => () => void;
+  /**
+   * Changes the caller; `undefined` signs out. Watches, feeds and presence start again. Open calls
+   * and streams reject with `CALLER_CHANGED`, or with `OUTCOME_UNKNOWN` if they were ever sent.
+   */
+  readonly authenticate: (token: Token) => void;
+  /** Ends all subscriptions. Calls reject as for `authenticate`, but with the code `CLOSED`. */
+  readonly close: () => void;
 }
 
 interface Address {
@@ -63,14 +80,24 @@ const classes = new WeakMap<object, Address>();
  * const count: number = await cart.add({ sku: "tea" });
  * ```
  */
-export function connect(options: ConnectOptions): Client {
+export function connect(options: ConnectOptions): GatewayClient {
   const gateway = new Gateway(options);
+  const { session } = gateway;
   return {
+    get connection() {
+      return session.connection;
+    },
+    onConnection: (listener) => {
+      session.listeners.add(listener);
+      return () => void session.listeners.delete(listener);
+    },
+    authenticate: (token) => session.authenticate(token),
+    close: () => gateway.close(),
     object: <T>(cls: string, id: string, { partition }: ObjectOptions = {}) => {
       const base =
         gateway.classPath(cls) + (partition === undefined ? "" : `/${Number(partition)}`);
       const address = { gateway, cls, path: `${base}/objects/${segment(id, "object id")}` };
-      const remote = remoteOf(address);
+      const remote = remoteOf(address, address.path);
       objects.set(remote, address);
       return remote as Remote<T>;
     },
@@ -88,7 +115,8 @@ export function connect(options: ConnectOptions): Client {
  * and a new one after each change of the object or of what the method has queried. A slow reader
  * skips results. Leaving the loop closes the connection.
  *
- * A stream reconnects after temporary failures, and throws a {@link CallError} for a final refusal.
+ * A stream reconnects after temporary failures. Without the option `onConnection`, it throws a
+ * {@link CallError} for a refusal, and for an exception of the method.
  * `watch` throws a TypeError if its argument comes from neither `Client.object` nor `Client.class`.
  *
  * @example
@@ -104,7 +132,7 @@ export function watch<R extends object>(object: R): Watched<R> {
   const { gateway, path } = classes.get(object) ?? addressOf(object, "watch");
   return methodsBy((name) => (argument: unknown, options?: WatchOptions) => {
     const request = requestOf(`${path}/watches/${segment(name, "method")}`, name, argument);
-    return follow(gateway, request, options?.signal);
+    return follow(gateway, request, options ?? {});
   }) as Watched<R>;
 }
 
@@ -181,7 +209,7 @@ function lastingRequestOf(
 ): LastingRequest {
   const method = segment(name, "method");
   const request = requestOf(`${path}/${route}/${method}`, name, argument);
-  return { ...request, resultsPath: `${path}/results/${method}` };
+  return { ...request, objectPath: path, resultsPath: `${path}/results/${method}` };
 }
 
 /** The address behind a proxy. Throws a TypeError that names `user` for any other value. */
@@ -191,9 +219,9 @@ export function addressOf(object: object, user: string): Address {
   throw new TypeError(`${user} takes what connect(...).object(...) returns`);
 }
 
-function remoteOf({ gateway, cls, path }: Address): object {
+function remoteOf({ gateway, cls, path }: Address, objectPath?: string): object {
   return methodsBy((name) => async (argument: unknown, options?: CallOptions) => {
     const request = requestOf(`${path}/invokes/${segment(name, "method")}`, name, argument);
-    return await call(gateway, cls, request, options ?? {});
+    return await call(gateway, cls, { ...request, objectPath }, options ?? {});
   });
 }

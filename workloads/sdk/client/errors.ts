@@ -31,12 +31,14 @@ export interface Fault {
   /** How long the gateway asks to wait before a retry. */
   readonly retryAfterMs?: number;
   readonly cause?: unknown;
+  /** True if this is the stored result of a call, which no retry changes. */
+  readonly isResult?: boolean;
 }
 
 /**
  * The failure of a call, a watch or an upload. After status 0, 502, 503 or 504 the method may have
- * run. If a retry of such a call is refused, the code is `OUTCOME_UNKNOWN` and `cause` is the
- * refusal.
+ * run, unless the code is `CALLER_CHANGED` or `CLOSED`. If a retry of such a call is refused or
+ * impossible, the code is `OUTCOME_UNKNOWN` and `cause` is the reason.
  *
  * @example
  * ```ts
@@ -99,6 +101,7 @@ export function faultOf(
     code: typeof code === "string" ? code : `HTTP_${status}`,
     message:
       typeof told.message === "string" ? told.message : body.slice(0, TEXT_MAX) || `HTTP ${status}`,
+    isResult: headers.get("x-oprc-invocation-state") === "failed",
     thrown: thrownIn(headers.get("x-oprc-h-oaas-error")),
     ...(Array.isArray(issues) ? { issues: issues as readonly Issue[] } : {}),
     ...(Number.isFinite(seconds) ? { retryAfterMs: seconds * 1000 } : {}),
@@ -110,6 +113,18 @@ export function networkFault(url: string, cause: unknown): Fault {
   const reason = cause instanceof Error ? cause.message : String(cause);
   const advice = "check the address and, for a web page, the package's origins";
   return { status: 0, code: "NETWORK", message: `${url}: ${reason}; ${advice}`, cause };
+}
+
+/** Whether a fault stops one request, and says nothing about an earlier one with the same key. */
+export function isRefusal({ status, code }: Fault): boolean {
+  return [401, 403, 404, 429, 507].includes(status) || code === "TOKEN_FAILED";
+}
+
+/** Turns the fault that ends a call into OUTCOME_UNKNOWN, because the call may have run. */
+export function faultInDoubt(fault: Fault): Fault {
+  const { code, message: why } = fault;
+  const message = `the call may have run, but its result is out of reach: ${code}: ${why}`;
+  return { status: 502, code: "OUTCOME_UNKNOWN", message, cause: new CallError(fault) };
 }
 
 function thrownIn(header: string | null): Thrown | undefined {

@@ -2,10 +2,11 @@
 // continues.
 import { decodeValue } from "../classes/state/revive.ts";
 import { addressOf } from "./connect.ts";
-import { requestOf, segment, type Gateway, type GatewayRequest } from "./gateway.ts";
+import { requestOf, resumed, segment, type Gateway, type GatewayRequest } from "./gateway.ts";
 import type { FeedPage, Feeds } from "./live-types.ts";
 import { methodsBy } from "./method-proxy.ts";
-import { batchesOf } from "./reconnect.ts";
+import { subscribe } from "./reconnect.ts";
+import { Recovery } from "./recovery.ts";
 import type { WatchOptions } from "./remote.ts";
 
 /**
@@ -29,7 +30,7 @@ export function feed<R extends object>(object: R): Feeds<R> {
   const { gateway, path } = addressOf(object, "feed");
   return methodsBy((name) => (argument: unknown, options?: WatchOptions) => {
     const request = requestOf(`${path}/feeds/${segment(name, "method")}`, name, argument);
-    return pagesOf(gateway, request, options?.signal);
+    return pagesOf(gateway, request, options ?? {});
   }) as Feeds<R>;
 }
 
@@ -45,23 +46,24 @@ export function parseFeedPage(data: string): FeedPage<unknown> {
   return { reset, more, rows: decoded };
 }
 
-async function* pagesOf(
+function pagesOf(
   gateway: Gateway,
   call: GatewayRequest,
-  signal: AbortSignal | undefined,
+  options: WatchOptions,
 ): AsyncGenerator<FeedPage<unknown>, void> {
   let [cursor, expectsMore] = ["", true];
-  const request = (): GatewayRequest =>
-    cursor === "" ? call : { ...call, headers: { ...call.headers, "last-event-id": cursor } };
-  const subscription = { gateway, request, outlastsBugs: true, hasWorked: false };
-  for await (const events of batchesOf(subscription, signal)) {
-    for (const { event, id = "", data } of events) {
-      if (signal?.aborted === true) return;
-      // A new connection begins with a page even if nothing has happened.
-      if (event !== "rows" || (id === cursor && !expectsMore)) continue;
-      const page = parseFeedPage(data);
-      [cursor, expectsMore] = [id, page.more];
-      yield page;
-    }
-  }
+  const recovery = new Recovery(gateway.session, options, () => (cursor = ""));
+  return subscribe(gateway, recovery, {
+    request: () => resumed(call, cursor),
+    outlastsBugs: true,
+    *read(events) {
+      for (const { event, id = "", data } of events) {
+        // A new connection begins with a page even if nothing has happened.
+        if (event !== "rows" || (id === cursor && !expectsMore)) continue;
+        const page = parseFeedPage(data);
+        [cursor, expectsMore] = [id, page.more];
+        yield page;
+      }
+    },
+  });
 }

@@ -1,9 +1,10 @@
 // Uploads to the bucket of a class, and the File entries of an object.
 import type { Upload } from "../classes/api/upload.ts";
-import { exchange } from "./call.ts";
+import { exchange, recovering } from "./call.ts";
 import { CallError } from "./errors.ts";
 import { segment, type Gateway } from "./gateway.ts";
 import { pause } from "./pause.ts";
+import type { Recovery } from "./recovery.ts";
 
 /** Settings of a request for a file. */
 export interface FileOptions {
@@ -84,29 +85,36 @@ function refusalOf(status: number, body: string): CallError {
 /** The files of the object at `path`. */
 export function remoteFilesOf(gateway: Gateway, path: string): RemoteFiles {
   const pathOf = (part: string, key: string): string => `${path}/${part}/${segment(key, "key")}`;
-  const set = async (key: string, name: string | null, signal?: AbortSignal): Promise<void> => {
+  const set = async (key: string, name: string | null, recovery: Recovery): Promise<void> => {
     const headers = { "content-type": "application/octet-stream" };
     const body = JSON.stringify(name);
-    await exchange(gateway, { method: "PUT", path: pathOf("entries", key), headers, body }, signal);
+    const request = { method: "PUT", path: pathOf("entries", key), headers, body } as const;
+    await exchange(gateway, request, recovery);
   };
   return {
     put: async (key, file, { signal } = {}) => {
       const headers = { "content-type": "application/json" };
       const body = JSON.stringify({ size: file.size, content_type: file.type });
       const request = { method: "POST", path: pathOf("files", key), headers, body } as const;
-      const to = JSON.parse(await exchange(gateway, request, signal)) as Upload;
-      await set(key, await upload(to, file, { signal, fetch: gateway.fetch }), signal);
+      await recovering(gateway, signal, path, async (recovery) => {
+        const to = JSON.parse(await exchange(gateway, request, recovery)) as Upload;
+        await set(key, await upload(to, file, { signal, fetch: gateway.fetch }), recovery);
+      });
     },
     url: async (key, { signal } = {}) => {
       const at = `${pathOf("files", key)}?redirect=false`;
+      const get = { method: "GET", path: at, headers: {} } as const;
       try {
-        const answer = await exchange(gateway, { method: "GET", path: at, headers: {} }, signal);
+        const answer = await recovering(gateway, signal, path, (one) =>
+          exchange(gateway, get, one),
+        );
         return (JSON.parse(answer) as { readonly url: string }).url;
       } catch (cause: unknown) {
         if (cause instanceof CallError && cause.code === "NO_ENTRY") return undefined;
         throw cause;
       }
     },
-    remove: (key, { signal } = {}) => set(key, null, signal),
+    remove: (key, { signal } = {}) =>
+      recovering(gateway, signal, path, (one) => set(key, null, one)),
   };
 }

@@ -1,19 +1,22 @@
-// The connection to a gateway: addresses, credentials, and the bodies of requests and results.
+// The connection to a gateway: addresses, and the bodies of requests and results.
 import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 
 import { decodeValue } from "../classes/state/revive.ts";
 import { encodeValue } from "../classes/state/values.ts";
 import { faultOf, networkFault, type Fault } from "./errors.ts";
-import { EVENT_STREAM } from "./events.ts";
-import { RetryBudget } from "./retry-budget.ts";
+import type { Token } from "./remote.ts";
+import { Session } from "./session.ts";
 import { SocketOrFallback } from "./socket-fallback.ts";
+
+/** The content type of server-sent events. */
+export const EVENT_STREAM = "text/event-stream";
 
 /** The address of the gateway and the credential of the caller. */
 export interface ConnectOptions {
   /** The gateway, such as "https://api.example.com". In a browser it may be relative. */
   readonly url: string | URL;
   /** A token or API key. A function is asked before every request, so it can renew a token. */
-  readonly token?: string | (() => string | undefined | Promise<string | undefined>) | undefined;
+  readonly token?: Token;
   /** The namespace of the classes. Without it, their short addresses are used. */
   readonly namespace?: string | undefined;
   /**
@@ -21,6 +24,8 @@ export interface ConnectOptions {
    * retries off.
    */
   readonly retryMs?: number | undefined;
+  /** Sends a call only when all earlier calls on its object have ended or are stored. */
+  readonly ordered?: boolean | undefined;
   /** Replaces the global `fetch`. Watches and streams then use it too, and no WebSocket. */
   readonly fetch?: typeof fetch | undefined;
 }
@@ -52,20 +57,14 @@ export type Outcome =
   | { readonly kind: "fault"; readonly fault: Fault };
 
 /** What carries calls: a gateway, or a Zenoh router. */
-export type Transport = Pick<Gateway, "retryMs" | "canRenew" | "keyless" | "retries" | "attempt">;
-
-/** The default time for which a call is retried. */
-export const RETRY_MS = 60_000;
+export type Transport = Pick<Gateway, "session" | "answerMs" | "attempt">;
 
 /** Sends requests to one gateway. */
 export class Gateway {
   readonly url: string;
-  readonly retryMs: number;
-  /** Whether the token comes from a function, so that a refused token can be renewed. */
-  readonly canRenew: boolean;
-  /** Classes that have refused an idempotency key, because their shards (Mst) store none. */
-  readonly keyless = new Set<string>();
-  readonly retries = new RetryBudget();
+  readonly session: Session;
+  /** How long an attempt may be silent. A gateway answers within 30 seconds by default. */
+  readonly answerMs: number = 35_000;
   readonly #options: ConnectOptions;
   /** Undefined if streams can only use `fetch`. */
   readonly #streams: SocketOrFallback | undefined;
@@ -77,11 +76,11 @@ export class Gateway {
       throw new TypeError(`url: "${String(options.url)}" must begin with http:// or https://`);
     }
     this.url = url.origin + url.pathname.replace(/\/$/, "");
-    this.retryMs = options.retryMs ?? RETRY_MS;
-    this.canRenew = typeof options.token === "function";
+    this.session = new Session(options);
     this.#options = options;
     const hasSocket = options.fetch === undefined && typeof WebSocket === "function";
-    const settings = { url: this.url, isPage: page !== undefined, resumes: this.retryMs > 0 };
+    const resumes = this.session.retryMs > 0;
+    const settings = { url: this.url, isPage: page !== undefined, resumes };
     this.#streams = hasSocket ? new SocketOrFallback(settings) : undefined;
   }
 
@@ -97,17 +96,14 @@ export class Gateway {
     return `/api${scope}/class/${segment(cls, "class")}`;
   }
 
-  /** The headers of a request with the current token. Rejects if the token function does. */
-  async authorize({ headers }: GatewayRequest): Promise<Headers> {
-    const { token } = this.#options;
-    const value = typeof token === "function" ? await token() : token;
-    return new Headers(value ? { ...headers, authorization: `Bearer ${value}` } : headers);
+  close(): void {
+    this.session.close();
+    this.#streams?.close();
   }
 
-  /** Sends a request once. Rejects only if the signal aborts or the token function fails. */
+  /** Sends a request once. Rejects only if the signal aborts or a header is malformed. */
   async attempt(request: GatewayRequest, signal: AbortSignal | undefined): Promise<Outcome> {
-    signal?.throwIfAborted();
-    const headers = await this.authorize(request);
+    const headers = new Headers(request.headers);
     try {
       const response = await this.send(request, headers, signal);
       const body = await response.text();
@@ -155,6 +151,12 @@ export function requestOf(path: string, method: string, argument: unknown): Gate
   const [type, body] =
     note === "" ? ["application/json", json] : [TYPED_JSON, `{"value":${json},"types":${note}}`];
   return { method: "POST", path, headers: { "content-type": type, accept: TYPED_JSON }, body };
+}
+
+/** The request for the events after the one with this id, which is empty before the first. */
+export function resumed(request: GatewayRequest, cursor: string): GatewayRequest {
+  if (cursor === "") return request;
+  return { ...request, headers: { ...request.headers, "last-event-id": cursor } };
 }
 
 /** The value in a typed body or in the data of a watch's event. */

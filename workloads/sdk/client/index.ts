@@ -1,7 +1,7 @@
 // The module "oaas/client", for programs and web pages. It needs only `fetch`.
 // docs/reference/client.md is generated from it.
 export { connect, files, start, stream, watch } from "./connect.ts";
-export type { Client, ObjectOptions } from "./connect.ts";
+export type { Client, GatewayClient, ObjectOptions } from "./connect.ts";
 export { CallError } from "./errors.ts";
 export type { Issue, Thrown } from "./errors.ts";
 export { feed } from "./feed.ts";
@@ -24,10 +24,12 @@ export type {
   CallHandle,
   CallOptions,
   CallStream,
+  Connection,
   Remote,
   Started,
   Streamed,
   StreamOptions,
+  Token,
   Watched,
   WatchOptions,
 } from "./remote.ts";

@@ -15,7 +15,8 @@ import { latestOf } from "./latest.ts";
 import type { Member, Membership, Memberships, PresenceOptions } from "./live-types.ts";
 import { MemberList, type MemberChange } from "./member-list.ts";
 import { methodsBy } from "./method-proxy.ts";
-import { batchesOf, type Subscription } from "./reconnect.ts";
+import { subscribe } from "./reconnect.ts";
+import { Recovery } from "./recovery.ts";
 
 /** The least time between two states, which leaves a third of the messages to broadcasts. */
 const STATE_SPACING_MS = 50;
@@ -66,17 +67,18 @@ interface Connection {
 }
 
 class OwnMember implements Membership<unknown, unknown> {
-  readonly #subscription: Subscription;
+  readonly #gateway: Gateway;
+  readonly #call: GatewayRequest;
   readonly #options: Options;
-  readonly #session = randomKey();
+  #session = randomKey();
   readonly #messages = new Allowance(PRESENCE_MAX.messageRate, PRESENCE_MAX.messageRate);
   readonly #list = new MemberList(() => this.#wake?.());
   #state: string;
   #connections = 0;
   /** Undefined between two connections, and while the membership is not iterated. */
   #connection: Connection | undefined;
-  /** Ends the current connection; set while the membership is iterated. */
-  #closing: AbortController | undefined;
+  /** That of the newest iteration. */
+  #recovery: Recovery | undefined;
   /** Set while a state waits for its turn. */
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** Tells the iteration that the list has changed; set while it runs. */
@@ -85,13 +87,8 @@ class OwnMember implements Membership<unknown, unknown> {
   constructor(gateway: Gateway, call: GatewayRequest, options: Options) {
     this.#options = options;
     this.#state = encodePresence("the state", options.state);
-    const request = (): GatewayRequest => this.#open(call);
-    const onEnded = (fault: Fault | undefined): void => {
-      this.#connection = undefined;
-      // oxlint-disable-next-line no-console -- the refusal is retried, and shows nowhere else
-      if (fault?.status === 429) console.warn(`oaas: presence is refused: ${fault.message}`);
-    };
-    this.#subscription = { gateway, request, onEnded, outlastsBugs: true, hasWorked: false };
+    this.#gateway = gateway;
+    this.#call = call;
   }
 
   readonly set = (state: unknown): void => {
@@ -124,18 +121,35 @@ class OwnMember implements Membership<unknown, unknown> {
   async #run(ending: AbortSignal, onChanged: () => void): Promise<void> {
     if (this.#wake !== undefined) throw new TypeError("a membership can have only one loop");
     this.#wake = onChanged;
-    ending.addEventListener("abort", () => {
-      this.#closing?.abort();
+    const forget = (): void => {
       clearTimeout(this.#timer);
-      this.#connection = this.#timer = this.#wake = undefined;
+      this.#connection = this.#timer = undefined;
       this.#list.clear();
+    };
+    ending.addEventListener("abort", () => {
+      this.#wake = undefined;
+      forget();
     });
-    while (!ending.aborted) {
-      const { signal } = (this.#closing = new AbortController());
-      for await (const events of batchesOf(this.#subscription, signal)) {
-        for (const event of signal.aborted ? [] : events) this.#take(event);
-      }
-    }
+    // A new caller is a new member, and inherits nothing that the former one has set.
+    const onRestart = (): void => {
+      this.#session = randomKey();
+      this.#state = encodePresence("the state", this.#options.state);
+      forget();
+      onChanged();
+    };
+    const options = { ...this.#options, signal: ending };
+    this.#recovery = new Recovery(this.#gateway.session, options, onRestart);
+    const events = subscribe(this.#gateway, this.#recovery, {
+      request: () => this.#open(this.#call),
+      read: (all) => all,
+      onFault: (fault: Fault) => {
+        this.#connection = undefined;
+        // oxlint-disable-next-line no-console -- a retried refusal may show nowhere else
+        if (fault.status === 429) console.warn(`oaas: presence is refused: ${fault.message}`);
+      },
+      outlastsBugs: true,
+    });
+    for await (const event of events) if (!ending.aborted) this.#take(event);
   }
 
   #open(call: GatewayRequest): GatewayRequest {
@@ -175,7 +189,7 @@ class OwnMember implements Membership<unknown, unknown> {
       this.#timer = setTimeout(() => this.#sendState(), waitMs > 0 ? waitMs : STATE_SPACING_MS);
     } else if (send === undefined) {
       this.#connection = undefined;
-      this.#closing?.abort();
+      this.#recovery?.reconnect();
     } else {
       [connection.state, connection.sentAtMs] = [this.#state, nowMs];
       send(`{"state":${this.#state}}`);

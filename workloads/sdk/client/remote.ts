@@ -48,10 +48,29 @@ export type Streamed<R> = {
   ) => CallStream<Chunk, ResultOf<R[K]>>;
 };
 
+/** A token or API key, or a function that returns one. Without a token the caller is anonymous. */
+export type Token = string | undefined | (() => string | undefined | Promise<string | undefined>);
+
+/** Whether a subscription or a client works. */
+export interface Connection {
+  /**
+   * - `connecting`: nothing has arrived for the present caller, so forget all earlier values.
+   * - `live`: nothing is known to fail.
+   * - `retrying`: a temporary failure, such as a lost network, is being retried.
+   * - `failed`: the subscription was refused, or its method has thrown. It is tried again.
+   * - `closed`: the client is closed.
+   */
+  readonly state: "connecting" | "live" | "retrying" | "failed" | "closed";
+  /** The last failure, while the state is `retrying` or `failed`. */
+  readonly error: Error | undefined;
+}
+
 /** Settings of one watch. */
 export interface WatchOptions {
   /** Ends the iteration without an error. */
   readonly signal?: AbortSignal;
+  /** Gets each change of the state. No failure then ends the iteration: it subscribes again. */
+  readonly onConnection?: (connection: Connection) => void;
 }
 
 /** The type of a class that the caller has not imported: any name is a method. */

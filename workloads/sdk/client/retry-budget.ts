@@ -1,6 +1,7 @@
 // Spaces out the retries that an overloaded server has caused, which would otherwise multiply its
 // load. A retry takes a token. An answer gives one, because it has freed a place, so a burst of
 // calls keeps the server busy. New calls and time give a few, so that retries never stop.
+import { within } from "./pause.ts";
 
 const TOKENS_MAX = 256;
 const TOKENS_PER_CALL = 0.1;
@@ -23,31 +24,27 @@ export class RetryBudget {
   }
 
   /** Resolves when a retry may be sent: with a token, after `waitMs`, or when the signal aborts. */
-  take(waitMs: number, signal: AbortSignal | undefined): Promise<void> {
+  async take(waitMs: number, signal: AbortSignal | undefined): Promise<void> {
     const waiting = this.#waiting;
-    return new Promise((resolve) => {
-      const go = (): void => {
-        clearTimeout(timer);
-        signal?.removeEventListener("abort", go);
-        waiting.splice(waiting.at(-1) === go ? -1 : waiting.indexOf(go), 1);
-        resolve();
-        if (waiting.length > 0) return;
-        clearInterval(this.#refill);
-        this.#refill = undefined;
-      };
-      // Longer timers fire at once.
-      const ms = Math.max(0, Math.min(waitMs, 2 ** 31 - 1));
-      const timer = setTimeout(go, signal?.aborted === true ? 0 : ms);
-      signal?.addEventListener("abort", go);
-      waiting.push(go);
-      this.#refill ??= setInterval(() => this.#give(1), REFILL_MS);
-      this.#give(0);
-    });
+    let go!: () => void;
+    const token = new Promise<void>((resolve) => waiting.push((go = resolve)));
+    this.#refill ??= setInterval(() => this.#give(1), REFILL_MS);
+    this.#give(0);
+    const hasToken = await within(
+      waitMs,
+      signal,
+      token.then(() => true),
+    );
+    const at = hasToken === true ? -1 : waiting.indexOf(go);
+    if (at >= 0) waiting.splice(at, 1);
+    if (waiting.length > 0) return;
+    clearInterval(this.#refill);
+    this.#refill = undefined;
   }
 
   #give(tokens: number): void {
     this.#tokens = Math.min(TOKENS_MAX, this.#tokens + tokens);
     for (; this.#tokens >= 1 && this.#waiting.length > 0; this.#tokens -= 1)
-      this.#waiting.at(-1)?.();
+      this.#waiting.pop()?.();
   }
 }

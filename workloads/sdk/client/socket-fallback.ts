@@ -56,6 +56,10 @@ export class SocketOrFallback {
     return await overHttp(signal).catch(() => response);
   }
 
+  close(): void {
+    this.#socket?.close();
+  }
+
   /** The open socket; undefined if the handshake fails or the signal aborts first. */
   #connect(signal?: AbortSignal): Promise<Socket | undefined> {
     const { url, isPage } = this.#options;

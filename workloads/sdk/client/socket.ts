@@ -12,7 +12,9 @@ import { SocketChannel, type ChannelOwner } from "./socket-channel.ts";
 
 const HANDSHAKE_MS = 3_000;
 /** Every stream has a heartbeat each 15 seconds, so a longer silence means a dead connection. */
-const SILENCE_MS = 40_000;
+const SILENCE_MS = 18_000;
+/** In a browser, the window. It tells at once when the network is gone. */
+const PAGE = globalThis as Partial<EventTarget>;
 /** A socket with more unsent bytes is closed, so that no text is lost without notice. */
 const UNSENT_BYTES_MAX = 1024 * 1024;
 
@@ -41,6 +43,7 @@ export class Socket implements ChannelOwner {
   #lastNumber = 0;
   #heardAtMs = performance.now();
   #isClosed = false;
+  readonly #close = (): void => this.close();
 
   /** Throws if a page may not open this socket. */
   constructor(gatewayUrl: string, lingerMs: number) {
@@ -55,8 +58,9 @@ export class Socket implements ChannelOwner {
       this.#settle(true);
     });
     ws.addEventListener("message", ({ data }) => this.#receive(data as ArrayBuffer | string));
-    ws.addEventListener("error", () => this.close());
-    ws.addEventListener("close", () => this.close());
+    ws.addEventListener("error", this.#close);
+    ws.addEventListener("close", this.#close);
+    PAGE.addEventListener?.("offline", this.#close);
   }
 
   get isClosed(): boolean {
@@ -99,6 +103,7 @@ export class Socket implements ChannelOwner {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    PAGE.removeEventListener?.("offline", this.#close);
     this.#settle(false);
     for (const number of this.#entries.keys()) this.#remove(number)?.end();
     clearTimeout(this.#timer);

@@ -2,6 +2,7 @@
 // docs/reference/react.md is generated from it.
 "use client";
 
+export { useConnection } from "./use-connection.ts";
 export { useFeed } from "./use-feed.ts";
 export type { FollowedFeed } from "./use-feed.ts";
 export type { Followed } from "./use-followed.ts";

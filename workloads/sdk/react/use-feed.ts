@@ -2,19 +2,17 @@
 import { feed } from "../client/feed.ts";
 import type { FeedPage, RowOf } from "../client/live-types.ts";
 import type { Remote, Untyped } from "../client/remote.ts";
-import { useFollowed } from "./use-followed.ts";
+import { useFollowed, type Followed } from "./use-followed.ts";
 import type { ArgumentOf } from "./use-watch.ts";
 
 type Rows<T> = FeedPage<T>["rows"];
 
 /** The state of {@link useFeed}. */
-export interface FollowedFeed<T> {
+export interface FollowedFeed<T> extends Omit<Followed<T>, "data"> {
   /** The rows since the feed has begun or was last reset. */
   readonly rows: FeedPage<T>["rows"];
   /** True until the stored rows have arrived, or the feed has failed. */
   readonly isLoading: boolean;
-  /** Why no further rows come, usually a `CallError`. Temporary failures are retried instead. */
-  readonly error: Error | undefined;
 }
 
 const NO_ROWS: Rows<never> = [];
@@ -43,11 +41,13 @@ export function useFeed<R extends object, Method extends keyof R & string>(
   method: Method,
   ...[argument]: ArgumentOf<R[Method]>
 ): FollowedFeed<RowOf<R[Method]>> {
-  const { data, error } = useFollowed({ hook: "useFeed", object, method, argument }, (signal) => {
-    const pages = feed(object as Remote<Untyped>)[method]?.(argument, { signal });
+  const subject = { hook: "useFeed", object, method, argument };
+  const { data, error, connection } = useFollowed(subject, (options) => {
+    const pages = feed(object as Remote<Untyped>)[method]?.(argument, options);
     return rowsOf(pages as AsyncIterable<FeedPage<RowOf<R[Method]>>>);
   });
-  return { rows: data ?? NO_ROWS, isLoading: data === undefined && error === undefined, error };
+  const isLoading = data === undefined && error === undefined;
+  return { rows: data ?? NO_ROWS, isLoading, error, connection };
 }
 
 async function* rowsOf<T>(pages: AsyncIterable<FeedPage<T>>): AsyncGenerator<Rows<T>, void> {

@@ -4,14 +4,21 @@ import { useEffect, useMemo, useState } from "react";
 
 import { addressOf } from "../client/connect.ts";
 import { requestOf } from "../client/gateway.ts";
+import { pause } from "../client/pause.ts";
+import { CONNECTING } from "../client/recovery.ts";
+import type { Connection, WatchOptions } from "../client/remote.ts";
 
 /** The state of a hook that follows an object. */
 export interface Followed<Data> {
-  /** The newest value. It is undefined until the first one arrives, and on a server. */
+  /** The newest value. It is undefined until the present caller has got one, and on a server. */
   readonly data: Data | undefined;
-  /** Why no further values come, usually a `CallError`. Temporary failures are retried instead. */
+  /** A refusal or an exception of the method, usually a `CallError`, until the hook works again. */
   readonly error: Error | undefined;
+  /** `data` is up to date only while the state is `live`. */
+  readonly connection: Connection;
 }
+
+type Follow<Data> = (options: Required<WatchOptions>) => AsyncIterable<Data>;
 
 /** What a hook follows. */
 export interface Subject {
@@ -23,7 +30,7 @@ export interface Subject {
   readonly argument: unknown;
 }
 
-const NOTHING: Followed<never> = { data: undefined, error: undefined };
+const NOTHING: Followed<never> = { data: undefined, error: undefined, connection: CONNECTING };
 
 /**
  * Returns a value that stays the same while the client, the object's address, the method and the
@@ -40,12 +47,9 @@ export function usePerSubject<T>({ hook, object, method, argument }: Subject, ma
  * Renders each value that `follow` yields. `follow` is called after mounting and when the subject
  * changes, and its signal aborts before the next call and at unmounting. It is taken from the
  * render in which the subject changed, so it must reach newer callbacks through a ref. No render
- * gets a value or an error of an earlier subject.
+ * gets a value or an error of an earlier subject or caller.
  */
-export function useFollowed<Data>(
-  subject: Subject,
-  follow: (signal: AbortSignal) => AsyncIterable<Data>,
-): Followed<Data> {
+export function useFollowed<Data>(subject: Subject, follow: Follow<Data>): Followed<Data> {
   const source = usePerSubject(subject, () => (subject.object === undefined ? null : { follow }));
   const [shown, setShown] = useState<{ source: unknown; state: Followed<Data> }>();
   useEffect(() => {
@@ -58,18 +62,33 @@ export function useFollowed<Data>(
 }
 
 async function publishAll<Data>(
-  follow: (signal: AbortSignal) => AsyncIterable<Data>,
+  follow: Follow<Data>,
   signal: AbortSignal,
   publish: (state: Followed<Data>) => void,
 ): Promise<void> {
-  let data: Data | undefined;
-  try {
-    for await (data of follow(signal)) {
-      if (signal.aborted) return;
-      publish({ data, error: undefined });
+  let shown: Followed<Data> = NOTHING;
+  const show = (change: Partial<Followed<Data>>): void => {
+    if (!signal.aborted) publish((shown = { ...shown, ...change }));
+  };
+  const onConnection = (connection: Connection): void => {
+    const { state, error } = connection;
+    if (state === "retrying") show({ connection });
+    else if (state === "live" || state === "failed") show({ connection, error });
+    else show({ ...NOTHING, connection });
+  };
+  // The subscription outlasts its own failures. This loop is for those of decoders and callbacks.
+  for (let failures = 0; !signal.aborted; failures += 1) {
+    try {
+      for await (const data of follow({ signal, onConnection })) {
+        const { state } = shown.connection;
+        if (state !== "connecting" && state !== "closed") show({ data });
+      }
+      return;
+    } catch (cause: unknown) {
+      const error = cause instanceof Error ? cause : new Error(String(cause), { cause });
+      // The caller can change unnoticed during the pause.
+      show({ data: undefined, error, connection: { state: "failed", error } });
     }
-  } catch (cause: unknown) {
-    if (signal.aborted) return;
-    publish({ data, error: cause instanceof Error ? cause : new Error(String(cause), { cause }) });
+    await pause(failures, 0, signal);
   }
 }

@@ -10,21 +10,17 @@ import type {
   WithOptions,
 } from "../client/live-types.ts";
 import { encodePresence, presence } from "../client/presence.ts";
-import type { Remote, Untyped } from "../client/remote.ts";
-import { useFollowed, usePerSubject } from "./use-followed.ts";
+import type { Remote, Untyped, WatchOptions } from "../client/remote.ts";
+import { useFollowed, usePerSubject, type Followed } from "./use-followed.ts";
 
 /** The state of {@link usePresence}. `set` and `broadcast` stay the same between renders. */
-export interface FollowedPresence<State, Broadcast> extends Pick<
-  Membership<State, Broadcast>,
-  "set" | "broadcast"
-> {
-  /** The other members. It is empty until the component has joined, and after a final failure. */
+export interface FollowedPresence<State, Broadcast>
+  extends Pick<Membership<State, Broadcast>, "set" | "broadcast">, Omit<Followed<State>, "data"> {
+  /** The other members. It is empty until the component has joined, and while it has an `error`. */
   readonly others: readonly Member<State>[];
-  /** Why the membership has ended, usually a `CallError`. Temporary failures are retried. */
-  readonly error: Error | undefined;
 }
 
-type Options<State, Broadcast> = Omit<PresenceOptions<State, Broadcast>, "signal">;
+type Options<State, Broadcast> = Omit<PresenceOptions<State, Broadcast>, keyof WatchOptions>;
 
 const NO_MEMBERS: readonly Member<never>[] = [];
 
@@ -52,7 +48,7 @@ export function usePresence<R extends object, Method extends keyof R & string>(
   method: Method,
   ...[argument, given]: WithOptions<
     R[Method],
-    Omit<PresenceOptions<StateOf<R[Method]>, BroadcastOf<R[Method]>>, "signal">
+    Omit<PresenceOptions<StateOf<R[Method]>, BroadcastOf<R[Method]>>, keyof WatchOptions>
   >
 ): FollowedPresence<StateOf<R[Method]>, BroadcastOf<R[Method]>> {
   const options = (given ?? {}) as Options<unknown, unknown>;
@@ -60,15 +56,21 @@ export function usePresence<R extends object, Method extends keyof R & string>(
   useEffect(() => void (newest.current = options));
   const subject = { hook: "usePresence", object, method, argument };
   const own = usePerSubject(subject, () => ownPartOf(options.state));
-  const { data, error } = useFollowed(subject, (signal) => {
+  const { data, error, connection } = useFollowed(subject, (following) => {
     const onBroadcast: Options<unknown, unknown>["onBroadcast"] = (...received) =>
       newest.current.onBroadcast?.(...received);
     const join = presence(object as Remote<Untyped>)[method];
-    own.membership = join?.(argument, { state: own.state, onBroadcast, signal });
+    const onConnection: typeof following.onConnection = (now) => {
+      // A new caller begins with the state of the newest render.
+      if (now.state === "connecting") own.set(newest.current.state);
+      following.onConnection(now);
+    };
+    const { signal } = following;
+    own.membership = join?.(argument, { state: own.state, onBroadcast, onConnection, signal });
     return own.membership as AsyncIterable<readonly Member<StateOf<R[Method]>>[]>;
   });
   const others = error === undefined ? (data ?? NO_MEMBERS) : NO_MEMBERS;
-  return { others, error, set: own.set, broadcast: own.broadcast };
+  return { others, error, connection, set: own.set, broadcast: own.broadcast };
 }
 
 interface OwnPart extends Pick<Membership<unknown, unknown>, "set" | "broadcast"> {

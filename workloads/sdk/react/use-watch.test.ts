@@ -25,6 +25,7 @@ interface Opened {
   send(event: string, data: object): void;
 }
 
+const CONNECTING = { state: "connecting", error: undefined };
 const opened: Opened[] = [];
 let unmount: (() => Promise<void>) | undefined;
 
@@ -113,7 +114,7 @@ it("keeps the last result beside a final error, which another object does not in
   await hook.until(({ error }) => error !== undefined);
   expect(hook.current).toMatchObject({ data: 1, error: { name: "CallError", status: 403 } });
   hook.rerender({ ...FIRST, id: "b" });
-  expect(hook.current).toEqual({ data: undefined, error: undefined });
+  expect(hook.current).toEqual({ data: undefined, error: undefined, connection: CONNECTING });
   await onlyWatch();
 });
 

@@ -18,8 +18,8 @@ export type DataOf<F> = F extends (...args: never[]) => Promise<infer Result> ? 
  *
  * The proxy and the argument may be new in each render, but the client must stay the same: call
  * `connect` outside of components, or in `useMemo`. Nothing is watched while `object` is undefined.
- * After a final failure, `data` keeps the last result. Throws a TypeError if `object` does not come
- * from a client.
+ * After a failure, `data` keeps the last result, and the hook subscribes again. Throws a TypeError
+ * if `object` does not come from a client.
  *
  * @example
  * ```ts
@@ -40,8 +40,8 @@ export function useWatch<R extends object, Method extends keyof R & string>(
   method: Method,
   ...[argument]: ArgumentOf<R[Method]>
 ): Followed<DataOf<R[Method]>> {
-  return useFollowed({ hook: "useWatch", object, method, argument }, (signal) => {
-    const results = watch(object as Remote<Untyped>)[method]?.(argument, { signal });
+  return useFollowed({ hook: "useWatch", object, method, argument }, (options) => {
+    const results = watch(object as Remote<Untyped>)[method]?.(argument, options);
     return results as AsyncIterable<DataOf<R[Method]>>;
   });
 }

@@ -14,10 +14,10 @@ import {
 } from "#workloads/core/net/rest/headers.ts";
 import { typedRequest, typedWrapping } from "#workloads/core/net/rest/typed.ts";
 
-import { KEY_HEADER } from "../client/call.ts";
+import { KEY_HEADER } from "../client/attempts.ts";
 import { faultOf, type Fault } from "../client/errors.ts";
-import { RETRY_MS, type GatewayRequest, type Outcome, type Transport } from "../client/gateway.ts";
-import { RetryBudget } from "../client/retry-budget.ts";
+import type { GatewayRequest, Outcome, Transport } from "../client/gateway.ts";
+import { RETRY_MS, Session } from "../client/session.ts";
 import { keyedCallKey, resultsKey } from "./keys.ts";
 import { Router, type OpenLink, type Reply } from "./router.ts";
 
@@ -46,10 +46,9 @@ const STILL_RUNNING = 202;
 /** Sends calls through one router. */
 export class ZenohTransport implements Transport {
   readonly router: Router;
-  readonly retryMs: number;
-  readonly canRenew = false;
-  readonly keyless = new Set<string>();
-  readonly retries = new RetryBudget();
+  readonly session: Session;
+  /** The router ends an attempt after `timeoutMs`. */
+  readonly answerMs = Infinity;
   readonly #timeoutMs: number;
 
   /** Throws a TypeError for an invalid option. */
@@ -63,7 +62,7 @@ export class ZenohTransport implements Transport {
       throw new TypeError(`timeoutMs: ${timeoutMs} must be an integer from 1 to ${TIMEOUT_MS_MAX}`);
     }
     this.router = new Router(address, open);
-    this.retryMs = retryMs;
+    this.session = new Session({ retryMs });
     this.#timeoutMs = timeoutMs;
   }
 

@@ -1,0 +1,126 @@
+// What the calls and subscriptions of one client share: the caller, and the connection state.
+import type { Line } from "./order.ts";
+import type { Connection, Token } from "./remote.ts";
+import { RetryBudget } from "./retry-budget.ts";
+
+/** The default time for which a call is retried. */
+export const RETRY_MS = 60_000;
+/** The state while nothing fails. */
+export const LIVE: Connection = { state: "live", error: undefined };
+/** The state after `close`. */
+export const CLOSED: Connection = { state: "closed", error: undefined };
+
+/** A token, and the caller that it names. */
+export interface Credential {
+  readonly token: string | undefined;
+  /** Equal for the tokens of one caller between two calls of `authenticate`. */
+  readonly caller: string;
+}
+
+/** An open call or subscription. */
+export interface Operation {
+  /** Called by `authenticate` and `close`, and with the new caller when a token names one. */
+  notice(caller?: string): void;
+}
+
+/** The settings of a client that its operations need. */
+export interface SessionOptions {
+  readonly token?: Token;
+  readonly retryMs?: number | undefined;
+  readonly ordered?: boolean | undefined;
+}
+
+/** The shared state of one client. */
+export class Session {
+  readonly retryMs: number;
+  readonly isOrdered: boolean;
+  readonly retries = new RetryBudget();
+  /** Classes that have refused an idempotency key, because their shards (Mst) store none. */
+  readonly keyless = new Set<string>();
+  readonly lines = new Map<string, Line>();
+  readonly operations = new Set<Operation>();
+  readonly listeners = new Set<(connection: Connection) => void>();
+  connection = LIVE;
+  /** The newest credential; undefined until one has arrived after `authenticate`. */
+  known: Credential | undefined;
+  askedAtMs = -Infinity;
+  #token: Token;
+  #logins = 0;
+  readonly #retrying = new Set<Operation>();
+
+  constructor({ token, retryMs = RETRY_MS, ordered = false }: SessionOptions) {
+    this.#token = token;
+    this.retryMs = retryMs;
+    this.isOrdered = ordered;
+  }
+
+  /** Whether the token comes from a function, so that a refused token can be renewed. */
+  get canRenew(): boolean {
+    return typeof this.#token === "function";
+  }
+
+  /** Rejects if the token function does. */
+  async ask(): Promise<Credential> {
+    const [given, logins, { known }] = [this.#token, this.#logins, this];
+    this.askedAtMs = performance.now();
+    const token = typeof given === "function" ? await given() : given;
+    if (known !== undefined && known.token === token) return known;
+    return { token, caller: `${logins}${subjectOf(token)}` };
+  }
+
+  authenticate(token: Token): void {
+    this.#token = token;
+    this.#logins += 1;
+    this.known = undefined;
+    this.tell();
+  }
+
+  close(): void {
+    this.#publish(CLOSED);
+    this.tell();
+  }
+
+  tell(caller?: string): void {
+    // A callback may start new operations, which already have the new caller.
+    for (const operation of Array.from(this.operations)) operation.notice(caller);
+  }
+
+  /** Notes the error that an operation retries, or that it retries none. */
+  report(operation: Operation, error: Error | undefined): void {
+    if (error !== undefined) {
+      this.#retrying.add(operation);
+      this.#publish({ state: "retrying", error });
+    } else if (this.#retrying.delete(operation) && this.#retrying.size === 0) this.#publish(LIVE);
+  }
+
+  #publish(connection: Connection): void {
+    if (this.connection === CLOSED) return;
+    this.connection = connection;
+    for (const listener of this.listeners) notify(listener, connection);
+  }
+}
+
+/** Calls a program's listener. Its exception is reported as uncaught, and stops no recovery. */
+export function notify(listener: (connection: Connection) => void, connection: Connection): void {
+  try {
+    listener(connection);
+  } catch (cause: unknown) {
+    queueMicrotask(() => {
+      throw cause;
+    });
+  }
+}
+
+/** The issuer and subject of a JWT or development token as a JSON list; "?" for any other token. */
+function subjectOf(token: string | undefined): string {
+  if (!token) return "";
+  try {
+    const part = token.split(".")[token.startsWith("dev.as.") ? 2 : 1] ?? "";
+    const json = atob(part.replaceAll("-", "+").replaceAll("_", "/"));
+    const { iss, sub, issuer, subject } = JSON.parse(json) as Readonly<Record<string, unknown>>;
+    return JSON.stringify([iss ?? issuer, sub ?? subject]);
+  } catch {
+    // An API key or an opaque token names no caller.
+    return "?";
+  }
+}
