@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { packedManifest, PackageError } from "./build.ts";
+import { packedManifest, PackageError, unreachedDeclarations } from "./build.ts";
 import { PLATFORM } from "./platform.ts";
 
 const ROOT_MANIFEST = {
@@ -55,4 +55,15 @@ describe("the manifest of the package", () => {
       new PackageError("left-pad is imported, but no dependency"),
     );
   });
+});
+
+it("leaves out the declarations that only an implementation imports", () => {
+  const files = new Map([
+    ["sdk/index.d.ts", 'export * from "./a.ts";'],
+    ["sdk/index.js", 'import "./inner.js";'],
+    ["sdk/a.d.ts", 'export declare const a: import("#api/b.ts").B;'],
+    ["api/b.d.ts", 'import "../sdk/a.js";'],
+    ["sdk/inner.d.ts", 'import "./a.ts";'],
+  ]);
+  expect(unreachedDeclarations(files, ["sdk/index.ts"])).toEqual(["sdk/inner.d.ts"]);
 });

@@ -2,7 +2,7 @@
 // manifest with exactly the dependencies that these files import. The exported modules and the
 // files that they import are compiled one by one, and each program is bundled.
 
-import { join, relative } from "node:path";
+import { join, posix, relative } from "node:path";
 
 import { build } from "esbuild";
 import ts from "typescript";
@@ -127,6 +127,8 @@ function emit(
     ({ code }) => code !== NOT_REWRITTEN,
   );
   if (problems.length > 0) throw new PackageError(problems.map(problemText).join("\n"));
+  const entries = rootNames.map((name) => relative(root, name).replaceAll("\\", "/"));
+  for (const path of unreachedDeclarations(files, entries)) files.delete(path);
   // Hand-written declarations are not emitted, but the emitted ones may depend on them.
   for (const source of program.getSourceFiles()) {
     const path = relative(root, source.fileName);
@@ -134,6 +136,22 @@ function emit(
     if (source.isDeclarationFile && isOurs) keep(source.fileName, source.text);
   }
   return files;
+}
+
+/** The declarations that those of the entries do not import, and that no user can name. */
+export function unreachedDeclarations(
+  files: ReadonlyMap<string, string>,
+  entries: readonly string[],
+): readonly string[] {
+  const declarationOf = (path: string): string => path.replace(/\.[jt]s$/, ".d.ts");
+  const reached = new Set(entries.map(declarationOf));
+  for (const path of reached) {
+    for (const name of importsOf(files.get(path) ?? "")) {
+      const file = name.startsWith("#") ? name.slice(1) : posix.join(posix.dirname(path), name);
+      reached.add(declarationOf(file));
+    }
+  }
+  return [...files.keys()].filter((path) => path.endsWith(".d.ts") && !reached.has(path));
 }
 
 function compilerOptions(root: string, isChecked: boolean): ts.CompilerOptions {

@@ -37,9 +37,9 @@ export interface Client {
 
 /** A {@link Client} with its caller and its connection. */
 export interface GatewayClient extends Client {
-  /** `retrying` while a call or subscription is; else `live` or `closed`. Replaced at each change. */
+  /** `retrying` while any call or subscription is; otherwise `live` or `closed`. */
   readonly connection: Connection;
-  /** Calls the listener after each change of `connection`, until the returned function is called. */
+  /** Calls the listener at each change of `connection`. Returns a function that stops this. */
   readonly onConnection: (listener: (connection: Connection) => void) => () => void;
   /**
    * Changes the caller; `undefined` signs out. Watches, feeds and presence start again. Open calls

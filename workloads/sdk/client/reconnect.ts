@@ -35,20 +35,25 @@ export async function* subscribe<Value>(
     }
     return error && (JSON.parse(error.data) as Fault);
   }
-  try {
-    while (!recovery.isOver) {
-      const { signal } = recovery.begin();
-      try {
-        const fault = yield* valuesOf(gateway, request(), { recovery, signal }, reader);
-        onFault?.(fault);
-        const isTemporary = isPassing(fault, outlastsBugs && hasWorked);
-        const patienceMs = hasWorked ? Infinity : undefined;
-        if (await recovery.retry(fault, isTemporary, signal, patienceMs)) continue;
-        throw recovery.errorOf(fault);
-      } catch (cause: unknown) {
-        if (!signal.aborted) throw cause;
-      }
+  async function* attempt(signal: AbortSignal): AsyncGenerator<Value, void> {
+    try {
+      const fault = yield* valuesOf(gateway, request(), { recovery, signal }, reader);
+      onFault?.(fault);
+      const isTemporary = isPassing(fault, outlastsBugs && hasWorked);
+      const goesOn = await recovery.retry(
+        fault,
+        isTemporary,
+        signal,
+        hasWorked ? Infinity : undefined,
+      );
+      if (!goesOn) throw recovery.errorOf(fault);
+    } catch (cause: unknown) {
+      // The stage aborts when the subscription is to start again, or to end.
+      if (!signal.aborted) throw cause;
     }
+  }
+  try {
+    while (!recovery.isOver) yield* attempt(recovery.begin().signal);
   } finally {
     recovery.end();
   }

@@ -151,7 +151,7 @@ export class Recovery implements Operation {
     this.#show(connection);
   }
 
-  /** Pauses before the next attempt. Returns false if there is none, `patienceMs` after a failure. */
+  /** Pauses before the next attempt, or returns false. Failures may last for `patienceMs`. */
   async retry(
     fault: Fault,
     isTemporary: boolean,

@@ -76,13 +76,15 @@ async function publishAll<Data>(
     else if (state === "live" || state === "failed") show({ connection, error });
     else show({ ...NOTHING, connection });
   };
+  const onData = (data: Data): void => {
+    // In these states, a value was already on its way when the caller changed.
+    const { state } = shown.connection;
+    if (state !== "connecting" && state !== "closed") show({ data });
+  };
   // The subscription outlasts its own failures. This loop is for those of decoders and callbacks.
   for (let failures = 0; !signal.aborted; failures += 1) {
     try {
-      for await (const data of follow({ signal, onConnection })) {
-        const { state } = shown.connection;
-        if (state !== "connecting" && state !== "closed") show({ data });
-      }
+      for await (const data of follow({ signal, onConnection })) onData(data);
       return;
     } catch (cause: unknown) {
       const error = cause instanceof Error ? cause : new Error(String(cause), { cause });
