@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "@jest/globals";
 
+import { InvocationState, InvocationStatusSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import {
   DataService,
@@ -130,6 +131,16 @@ it("who does not wait for a function that was not named is told where its result
   });
   const place = "/api/class/p.Explicit/0/objects/a/results/read/async/i-1";
   expect([answer.status, answer.headers.get("location")]).toEqual([202, place]);
+});
+
+it("marks the stored failure of a call, which no retry changes", async () => {
+  const failure = { state: InvocationState.FAILED, code: GrpcCode.deadlineExceeded };
+  const stored = create(InvocationStatusSchema, { fnId: "read", ...failure });
+  members[0].script = (_call, respond) => respond.ok([toBinary(InvocationStatusSchema, stored)]);
+  const answer = await fetch(
+    `${gateway.url}/api/class/p.Explicit/0/objects/a/results/read/async/i`,
+  );
+  expect([answer.status, answer.headers.get("x-oprc-invocation-state")]).toEqual([504, "failed"]);
 });
 
 describe("a Hashed class", () => {

@@ -55,8 +55,10 @@ export async function withRetries(
       const isSlow = fault === SILENT && silent.length <= SILENCES_MAX && retryMs > 0;
       const limitMs = isSlow ? Infinity : patienceMs;
       if (await recovery.retry(fault, mayRetry(request, fault), signal, limitMs)) continue;
-      const mayStillEnd = silent.length > 0 && (fault === SILENT || isRefusal(fault));
-      if (!mayStillEnd) return outcome;
+      // A token can expire while its method runs. No retry follows, so later calls may pass.
+      const isShutOut = silent.length > 0 && isRefusal(fault) && !isTemporary(fault);
+      if (!isShutOut && fault !== SILENT) return outcome;
+      if (isShutOut) recovery.leave();
       const late = await within(REQUEST_MS_MAX, signal, Promise.race(silent));
       signal.throwIfAborted();
       return late ?? outcome;

@@ -39,9 +39,9 @@ export async function* valuesOf<Value, End>(
         done: true as const,
         value: networkFault(gateway.url, cause),
       }));
-      if (next.done !== true) await recovery.check(signal);
+      const fault = next.done === true ? next.value : await recovery.check(signal);
       signal.throwIfAborted();
-      if (next.done === true) return next.value;
+      if (next.done === true || fault !== undefined) return fault as Fault;
       const values = read(next.value);
       let step = values.next();
       for (; step.done !== true; step = values.next()) {

@@ -6,7 +6,15 @@ import type { GatewayRequest } from "./gateway.ts";
 import { Place } from "./order.ts";
 import { pause, within } from "./pause.ts";
 import type { Connection, WatchOptions } from "./remote.ts";
-import { CLOSED, LIVE, notify, type Credential, type Operation, type Session } from "./session.ts";
+import {
+  CLOSED,
+  LIVE,
+  notify,
+  UNREADABLE,
+  type Credential,
+  type Operation,
+  type Session,
+} from "./session.ts";
 
 /** A token that takes longer is late, and a reconnection that takes longer is reported. */
 const MOMENT_MS = 1_000;
@@ -38,6 +46,8 @@ export class Recovery implements Operation {
   #stage: AbortController | undefined;
   /** Set by the first token, and reset when a subscription starts again. */
   #caller: string | undefined;
+  /** Set when the token of a call has failed or come late. */
+  #isLate = false;
   #hasRestarted = false;
   #wasSent = false;
   #tokenMs = TOKEN_MS;
@@ -134,15 +144,15 @@ export class Recovery implements Operation {
     }
   }
 
-  /** Aborts the stage if a readable token has given way to that of another caller. */
-  async check(signal: AbortSignal): Promise<void> {
-    const session = this.#session;
-    const isRecent = performance.now() - session.askedAtMs < MOMENT_MS;
-    if (!session.canRenew || this.#caller?.endsWith("]") !== true) return;
-    if (isRecent && session.known?.caller === this.#caller) return;
-    // A failure of the function says nothing against the token of the open connection.
-    const asking = session.ask().then((got) => signal.aborted || this.#take(got), String);
-    await within(MOMENT_MS, signal, asking);
+  /** Asks whether the caller of an open connection is still there, and aborts the stage if not. */
+  async check(signal: AbortSignal): Promise<Fault | undefined> {
+    const { canRenew, known } = this.#session;
+    if (!canRenew || this.#caller?.endsWith(UNREADABLE) === true) return undefined;
+    const isRecent = performance.now() - (known?.askedAtMs ?? -Infinity) < MOMENT_MS;
+    if (isRecent && known?.caller === this.#caller) return undefined;
+    // A function may tell of a sign-out by throwing, so its failure ends the connection too.
+    const got = await this.#ask(signal);
+    return "code" in got ? got : undefined;
   }
 
   /** Notes that an attempt has got through. */
@@ -173,8 +183,6 @@ export class Recovery implements Operation {
     if (goesOn && this.#failures === 0) this.#doubt(error);
     else this.#show({ state: goesOn ? "retrying" : "failed", error }, goesOn || isTemporary);
     this.place?.fail(BUSY.test(code));
-    // An anonymous call that was refused may go on with the token that the function has by now.
-    if (renews && !this.mayHaveRun && /^\d+$/.test(this.#caller ?? "")) this.#caller = undefined;
     const maxMs = isTemporary || status >= 500 ? undefined : REFUSED_PAUSE_MS;
     await pause(renews ? 0 : this.#failures, retryAfterMs, signal, maxMs);
     this.#failures += 1;
@@ -201,8 +209,10 @@ export class Recovery implements Operation {
     const asking = this.#session.ask().catch((cause: unknown) => tokenFault("has failed", cause));
     let got = await within(MOMENT_MS, signal, asking);
     // Another user may have signed in meanwhile, so a late token does not say who made the call.
-    if (!signal.aborted && (got === undefined || "code" in got)) {
+    const isCall = this.#onRestart === undefined;
+    if (isCall && !signal.aborted && (got === undefined || "code" in got)) {
       this.#caller ??= former;
+      this.#isLate = true;
       this.place?.fail(true);
     }
     got ??= await within(this.#tokenMs, signal, asking);
@@ -218,7 +228,9 @@ export class Recovery implements Operation {
     const isNews = caller !== former && !this.#hasRestarted;
     this.#hasRestarted = false;
     session.known = credential;
-    if ((this.#caller ??= caller) !== caller) this.notice();
+    session.firstCaller ??= caller;
+    this.#caller ??= this.#isLate ? session.firstCaller : caller;
+    if (this.#caller !== caller) this.notice();
     if (isNews) session.tell(caller);
   }
 

@@ -10,11 +10,15 @@ export const LIVE: Connection = { state: "live", error: undefined };
 /** The state after `close`. */
 export const CLOSED: Connection = { state: "closed", error: undefined };
 
+/** Ends the caller of an API key or opaque token. */
+export const UNREADABLE = "?";
+
 /** A token, and the caller that it names. */
 export interface Credential {
   readonly token: string | undefined;
   /** Equal for the tokens of one caller between two calls of `authenticate`. */
   readonly caller: string;
+  readonly askedAtMs: number;
 }
 
 /** An open call or subscription. */
@@ -43,7 +47,8 @@ export class Session {
   connection = LIVE;
   /** The newest credential; undefined until one has arrived after `authenticate`. */
   known: Credential | undefined;
-  askedAtMs = -Infinity;
+  /** The caller of the first such credential. */
+  firstCaller: string | undefined;
   #token: Token;
   #logins = 0;
   readonly #retrying = new Set<Operation>();
@@ -62,16 +67,16 @@ export class Session {
   /** Rejects if the token function does. */
   async ask(): Promise<Credential> {
     const [given, logins, { known }] = [this.#token, this.#logins, this];
-    this.askedAtMs = performance.now();
+    const askedAtMs = performance.now();
     const token = typeof given === "function" ? await given() : given;
-    if (known !== undefined && known.token === token) return known;
-    return { token, caller: `${logins}${subjectOf(token)}` };
+    const isSame = known !== undefined && known.token === token;
+    return { token, caller: isSame ? known.caller : `${logins}${subjectOf(token)}`, askedAtMs };
   }
 
   authenticate(token: Token): void {
     this.#token = token;
     this.#logins += 1;
-    this.known = undefined;
+    this.known = this.firstCaller = undefined;
     this.tell();
   }
 
@@ -111,7 +116,7 @@ export function notify(listener: (connection: Connection) => void, connection: C
   }
 }
 
-/** The issuer and subject of a JWT or development token as a JSON list; "?" for any other token. */
+/** The issuer and subject of a JWT or development token as a JSON list. */
 function subjectOf(token: string | undefined): string {
   if (!token) return "";
   try {
@@ -121,6 +126,6 @@ function subjectOf(token: string | undefined): string {
     return JSON.stringify([iss ?? issuer, sub ?? subject]);
   } catch {
     // An API key or an opaque token names no caller.
-    return "?";
+    return UNREADABLE;
   }
 }

@@ -5,8 +5,8 @@ import { renderToString } from "react-dom/server";
 
 import { waitUntil } from "#test/support/wait.ts";
 
-import { connect, type Client } from "../client/index.ts";
-import { useWatch } from "./index.ts";
+import { connect, type GatewayClient as Client } from "../client/index.ts";
+import { useConnection, useWatch } from "./index.ts";
 import { renderHook } from "./testing/render-hook.ts";
 
 interface Room {
@@ -116,6 +116,31 @@ it("keeps the last result beside a final error, which another object does not in
   hook.rerender({ ...FIRST, id: "b" });
   expect(hook.current).toEqual({ data: undefined, error: undefined, connection: CONNECTING });
   await onlyWatch();
+});
+
+it("subscribes again after an exception of the method, and then forgets the error", async () => {
+  const { hook, watch } = await mount();
+  watch.send("error", { status: 502, code: "SYSTEM_ERROR", message: "bug" });
+  await hook.until(({ connection }) => connection.state === "failed");
+  (await onlyWatch()).send("result", { value: 2 });
+  const healed = await hook.until(({ data }) => data === 2);
+  expect(healed).toEqual({ data: 2, error: undefined, connection: { state: "live" } });
+});
+
+it("forgets the data of a caller who signs out", async () => {
+  const { hook } = await mount();
+  FIRST.client.authenticate(undefined);
+  expect(await hook.until(({ data }) => data === undefined)).toEqual({ connection: CONNECTING });
+  await onlyWatch();
+});
+
+it("useConnection follows its client", async () => {
+  const client = newClient();
+  const hook = renderHook(useConnection, client);
+  unmount = () => hook.unmount();
+  expect(hook.current.state).toBe("live");
+  client.close();
+  await hook.until(({ state }) => state === "closed");
 });
 
 it("renders without data on a server, and sends no request", async () => {

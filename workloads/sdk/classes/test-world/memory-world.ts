@@ -228,7 +228,7 @@ export class TestWorld implements HostWorld {
     id: string,
     method: string,
     argument?: unknown,
-    options: PresenceOptions<unknown, unknown> = {},
+    options: Omit<PresenceOptions<unknown, unknown>, "onConnection"> = {},
   ): Membership<unknown, unknown> {
     return this.#grants.presence(
       this.#granting(ObjectRef.from(cls, 0, id), method, argument),
