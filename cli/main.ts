@@ -2,7 +2,7 @@
 // first file to calls in a cluster. Each command loads only the modules that it needs.
 import { Command, InvalidArgumentError } from "commander";
 
-import { VERSION } from "#api/base/index.ts";
+import { printableLines, VERSION } from "#api/base/index.ts";
 import { endProcess, endWhenIdle } from "#api/node/exit.ts";
 
 import { addCallCommands } from "./calls/commands.ts";
@@ -37,7 +37,7 @@ export async function runOaas(args: readonly string[], programOf: ProgramOf): Pr
     endWhenIdle();
   } catch (cause: unknown) {
     if (!(cause instanceof Problem)) throw cause;
-    process.stderr.write(`error: ${cause.message}\n  ${cause.advice}\n`);
+    process.stderr.write(printableLines(`error: ${cause.message}\n  ${cause.advice}\n`));
     endProcess(1);
   }
 }

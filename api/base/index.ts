@@ -13,6 +13,7 @@ export { isRecord, isTextList, parseJson } from "./json.ts";
 export { errorReasons, fieldText, lineFields } from "./log-line.ts";
 export { nearestName } from "./nearest.ts";
 export type { CancelTimer, Clock, Hasher, LogFields, Logger, Rng, Scheduler } from "./ports.ts";
+export { printable, printableLines } from "./printable.ts";
 export type { Rope } from "./rope.ts";
 export { copyTo, joined, References, ropeBytes } from "./rope.ts";
 export { shortLivedBytes, shortLivedCopy } from "./short-lived.ts";

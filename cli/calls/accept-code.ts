@@ -1,8 +1,8 @@
 // `oaas calls retry --accept-code` and its dry run. Older pods ignore the parameter, so each answer
 // must show that it was understood.
+import { printable } from "#api/base/index.ts";
 import type { CallDetail } from "#api/workload/oaas/calls/call-inspection.ts";
 
-import { printable } from "../printable.ts";
 import { Problem } from "../problem.ts";
 import { callsText } from "./bulk/change.ts";
 import type { GatewayClient } from "./gateway.ts";

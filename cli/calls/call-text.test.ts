@@ -78,3 +78,10 @@ it("lets no stored text control the terminal or begin a line", () => {
   const lines = `${renderCalls([call], 0)}\n${renderCall(call, 0)}`.split("\n");
   expect(lines.filter((line) => /\p{Cc}|^forged/u.test(line))).toEqual([]);
 });
+
+it("keeps ids and names on the line of their label", () => {
+  const text = "a\nb";
+  const target = { class: "shop.Cart", object: text };
+  const shown = renderCall({ ...CALL, id: text, object: text, name: text, target }, 0);
+  expect(shown.split("a\\nb\n")).toHaveLength(5);
+});

@@ -1,4 +1,5 @@
 // Stored calls as text for a terminal. Every stored string passes through `printable`.
+import { printable, printableLines } from "#api/base/index.ts";
 import {
   absenceOf,
   durationOf,
@@ -12,7 +13,6 @@ import {
 } from "#api/workload/oaas/calls/call-inspection.ts";
 import { CODE_CHANGED } from "#api/workload/oaas/calls/workflows.ts";
 
-import { printable, printableLines } from "../printable.ts";
 import type { Causes } from "./bulk/selection.ts";
 import type { Branch, CallTree } from "./bulk/tree.ts";
 
@@ -21,6 +21,8 @@ const HEADINGS = ["OBJECT", "KIND", "FUNCTION", "STATE", "ATTEMPTS", "NEXT", "LA
 /** Characters of an error in a table. */
 const ERROR_LENGTH_MAX = 60;
 const LABEL_WIDTH = 12;
+/** The labels whose values may have several lines. */
+const MULTILINE = /^(Argument|Result|Tree|Steps|Waits for|Unfinished|Error)$/;
 const ABSENT = "-";
 const UNITS = [
   ["d", 86_400],
@@ -101,7 +103,8 @@ export function renderCall(call: CallDetail, nowMs: number, tree?: CallTree): st
   const indent = `\n${" ".repeat(LABEL_WIDTH)}`;
   return Object.entries(fields)
     .flatMap(([label, value = ""]) => {
-      const text = printableLines(value).replaceAll("\n", indent);
+      const escape = MULTILINE.test(label) ? printableLines : printable;
+      const text = escape(value).replaceAll("\n", indent);
       return text === "" ? [] : [`${label}:`.padEnd(LABEL_WIDTH) + text];
     })
     .join("\n");

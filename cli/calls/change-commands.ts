@@ -1,10 +1,9 @@
 // The commands `calls cancel`, `retry` and `interrupt`, for ids or for a selection.
 import { InvalidArgumentError, type Command } from "commander";
 
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, printable } from "#api/base/index.ts";
 import { CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
 
-import { printable } from "../printable.ts";
 import { Problem } from "../problem.ts";
 import { acceptCode, previewAcceptance } from "./accept-code.ts";
 import type { CallAction, CallRoutes, Selection } from "./bulk/change.ts";

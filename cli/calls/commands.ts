@@ -1,6 +1,8 @@
 // The commands that call a gateway: invoke, watch, calls, and object.
 import { Option, type Command } from "commander";
 
+import { printable } from "#api/base/index.ts";
+
 import { addEraseCommands } from "./erase-commands.ts";
 import { nameOf, OBJECT, print, reading, withTarget, writing } from "./gateway-command.ts";
 import { addInspectCommands } from "./inspect-commands.ts";
@@ -29,7 +31,7 @@ const GATEWAY_OPTIONS = [
 ];
 
 function warn(line: string): void {
-  process.stderr.write(`warning: ${line}\n`);
+  process.stderr.write(`warning: ${printable(line)}\n`);
 }
 
 function tellWaiting(key: string): void {

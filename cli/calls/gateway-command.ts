@@ -1,7 +1,8 @@
 // The options, connection and output that all commands that call a gateway share.
 import { Option, type Command } from "commander";
 
-import { printableLines } from "../printable.ts";
+import { printableLines } from "#api/base/index.ts";
+
 import { packageNameOf } from "../project.ts";
 import { TOKEN_ENV } from "./credential.ts";
 import { parseObjectName, type ObjectName } from "./object-name.ts";

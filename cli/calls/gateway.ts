@@ -3,7 +3,7 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, printableLines } from "#api/base/index.ts";
 import { requestText } from "#api/node/index.ts";
 import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
 import { namespacesOfText } from "#api/workload/older-texts.ts";
@@ -11,7 +11,6 @@ import { IDEMPOTENCY_HEADER } from "#workloads/core/grid/call-metadata/index.ts"
 import { STATUS_HEADER } from "#workloads/core/net/rest/headers.ts";
 
 import { command } from "../command.ts";
-import { printableLines } from "../printable.ts";
 import { Problem } from "../problem.ts";
 import { TOKEN_ENV } from "./credential.ts";
 import type { ObjectName } from "./object-name.ts";

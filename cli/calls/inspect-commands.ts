@@ -1,9 +1,9 @@
 // The commands `calls list`, `show`, `cancel`, `retry` and `interrupt`.
 import { InvalidArgumentError, type Command } from "commander";
 
+import { printable } from "#api/base/index.ts";
 import { CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
 
-import { printable } from "../printable.ts";
 import { hasTree, readTree } from "./bulk/tree.ts";
 import { renderCall, renderCalls } from "./call-text.ts";
 import { addChangeCommands } from "./change-commands.ts";

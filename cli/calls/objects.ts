@@ -1,4 +1,5 @@
 // Reads and writes objects as a class's author sees them: as fields with JSON values.
+import { printable } from "#api/base/index.ts";
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { ROW_SEPARATOR } from "#api/workload/oaas/classes/tables.ts";
 
@@ -104,7 +105,10 @@ export interface Listing {
   readonly reverse?: boolean;
 }
 
-/** A line for each listed object, page by page: its id, and in a query a tab and its fields. */
+/**
+ * A line for each listed object, page by page: its id, and in a query a tab and its fields. An id
+ * that would break this form is escaped. Others stay as they are, for programs that read them.
+ */
 export async function* listObjects(
   gateway: GatewayClient,
   name: ObjectName,
@@ -127,7 +131,8 @@ export async function* listObjects(
       readonly objects: readonly { readonly object_id: string; readonly fields?: object }[];
       readonly next_cursor?: string;
     };
-    for (const { object_id: id, fields } of page.objects) {
+    for (const { object_id: stored, fields } of page.objects) {
+      const id = /[\t\n\r]/.test(stored) ? printable(stored) : stored;
       if (index === undefined) yield id;
       else if (fields !== undefined) yield `${id}\t${JSON.stringify(fields)}`;
       else throw new Problem("the gateway has ignored the query", "upgrade it");

@@ -1,11 +1,12 @@
 // `oaas check`, and the same check before `oaas deploy`: whether the code of this folder can run
 // the workflows that are waiting.
+import { printable } from "#api/base/index.ts";
+
 import { print } from "../calls/gateway-command.ts";
 import { NoClass, Unreachable, type GatewayClient } from "../calls/gateway.ts";
 import { withGateway, type TargetOptions } from "../calls/target.ts";
 import type { BuiltClass } from "../cluster/classes.ts";
 import { command } from "../command.ts";
-import { printable } from "../printable.ts";
 import { Problem } from "../problem.ts";
 import { replaySample, type Build } from "./replay.ts";
 

@@ -1,6 +1,8 @@
 // The commands for a cluster: build, deploy, check and logs.
 import { InvalidArgumentError, type Command } from "commander";
 
+import { printableLines } from "#api/base/index.ts";
+
 import { withTarget } from "../calls/gateway-command.ts";
 import { parseObjectName } from "../calls/object-name.ts";
 import type { TargetOptions } from "../calls/target.ts";
@@ -36,11 +38,11 @@ interface LogFlags extends ClusterFlags {
 }
 
 function warn(line: string | undefined): void {
-  if (line !== undefined) process.stderr.write(`warning: ${line}\n`);
+  if (line !== undefined) process.stderr.write(`warning: ${printableLines(line)}\n`);
 }
 
 function say(line: string): void {
-  process.stdout.write(`${line}\n`);
+  process.stdout.write(`${printableLines(line)}\n`);
 }
 
 async function deployFolder(options: DeployFlags, programOf: ProgramOf): Promise<void> {

@@ -4,7 +4,7 @@ import { rename } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, printable } from "#api/base/index.ts";
 import type { BackupManifest } from "#workloads/core/grid/backup/index.ts";
 import { byHistory, MANIFEST_NAME, parseManifest } from "#workloads/core/grid/backup/index.ts";
 import { exportLines, type StoredPartition } from "#workloads/odgm/backup/job/export-lines.ts";
@@ -15,7 +15,6 @@ import { runBackup } from "#workloads/odgm/backup/job/run-backup.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
 import { command } from "../command.ts";
-import { printable } from "../printable.ts";
 import { Problem } from "../problem.ts";
 import { withDevClasses } from "./dev-classes.ts";
 import { objectsText, Progress } from "./progress.ts";

@@ -5,12 +5,11 @@ import { access, constants, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, printable } from "#api/base/index.ts";
 import { RefusedError } from "#workloads/odgm/backup/job/choice.ts";
 import type { LineFile } from "#workloads/odgm/backup/job/import-lines.ts";
 import { describeOmitted, importLines } from "#workloads/odgm/backup/job/import-lines.ts";
 
-import { printable } from "../printable.ts";
 import { Problem } from "../problem.ts";
 import { withDevClasses } from "./dev-classes.ts";
 import { objectsText, Progress } from "./progress.ts";

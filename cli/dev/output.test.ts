@@ -36,3 +36,15 @@ it("shows the causes of an error", () => {
     "caused by port 25",
   ]);
 });
+
+it.each([
+  ["plain text", "a\u001b[2J\u202e", "a\\u001b[2J\\u202e"],
+  ["a message", { message: "a\u001b[2J\nb" }, "a\\u001b[2J\n  b"],
+  ["a field", { message: "a", "b\nc": "\u202e" }, "a b\\nc=\\u202e"],
+  ["a stack", { message: "a", error: { stack: "red \u001b[31m" } }, "a\n  red \\u001b[31m"],
+  ["a thrown text", { message: "a", error: "b\nc\u009b" }, "a\n  b\n  c\\u009b"],
+])("%s neither controls the terminal nor begins a line", (_what, given, want) => {
+  const line =
+    typeof given === "string" ? given : JSON.stringify(Object.assign({ level: "info" }, given));
+  expect(shownLine(line, "/shop")).toBe(want);
+});

@@ -1,23 +1,24 @@
 // Formats the log lines of classes for people: drops time and level, and keeps the author's message
 // and its source.
-import { fieldText } from "#api/base/index.ts";
+import { fieldText, printable, printableLines } from "#api/base/index.ts";
 
 const KNOWN = new Set(["level", "time", "service", "message", "error"]);
 
 /**
- * Formats a line from a class's process. JSON log lines are made readable, and other lines stay
- * unchanged. For an error, only the stack frames in `folder` are shown.
+ * Formats a line from a class's process. JSON log lines are made readable. For an error, only the
+ * stack frames in `folder` are shown. Control characters are escaped and further lines are
+ * indented, so that no text passes for an entry of its own.
  */
 export function shownLine(line: string, folder: string): string {
   const entry = parsed(line);
-  if (entry === undefined) return line;
+  if (entry === undefined) return printableLines(line);
   const { level, message, error } = entry;
   const fields = Object.entries(entry)
     .filter(([name]) => !KNOWN.has(name))
     .map(([name, value]) => ` ${name}=${fieldText(value)}`);
   const prefix = level === "info" ? "" : `${String(level)}: `;
-  const first = `${prefix}${String(message)}${fields.join("")}`;
-  return [first, ...errorLines(error, folder)].join("\n  ");
+  const first = `${prefix}${String(message)}${printable(fields.join(""))}`;
+  return printableLines([first, ...errorLines(error, folder)].join("\n")).replaceAll("\n", "\n  ");
 }
 
 function parsed(line: string): Readonly<Record<string, unknown>> | undefined {

@@ -3,7 +3,7 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 
-import { errorReasons, type Logger } from "#api/base/index.ts";
+import { errorReasons, printableLines, type Logger } from "#api/base/index.ts";
 import { endProcess } from "#api/node/exit.ts";
 import { disablePretenuring } from "#workloads/platform/functions/index.ts";
 import type { ShutdownStep } from "#workloads/platform/shutdown/index.ts";
@@ -58,7 +58,8 @@ export interface ProjectServer {
 /** Starts the platform for a project. Throws Problem if its port or its state is in use. */
 export async function openServer(project: Project, options: ServerOptions): Promise<ProjectServer> {
   const { packageName, folder } = project;
-  const { state, isReloading, log, tell } = options;
+  const { state, isReloading, log } = options;
+  const tell = (line: string): void => options.tell(printableLines(line));
   disablePretenuring();
   await mkdir(state, { recursive: true });
   const flush = await startTracing(process.env, "oaas-dev", log);

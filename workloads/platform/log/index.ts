@@ -4,7 +4,7 @@ import { writeSync } from "node:fs";
 
 import { pino, type Logger as PinoLogger } from "pino";
 
-import { fieldText, lineFields, type LogFields, type Logger } from "#api/base/index.ts";
+import { fieldText, lineFields, printable, type LogFields, type Logger } from "#api/base/index.ts";
 
 import { activeTraceParent, traceFields } from "../tracing/spans.ts";
 
@@ -88,7 +88,7 @@ function toPlain(line: string): string {
     ([key, value]) => ` ${key}=${fieldText(value)}`,
   );
   const head = `${String(time)} ${String(level).toUpperCase()} ${String(service)}`;
-  return `${head} ${String(message)}${fields.join("")}\n`;
+  return `${head} ${printable(String(message) + fields.join(""))}\n`;
 }
 
 // A full pipe takes only a part, or answers EAGAIN. The stream then queues the rest, and later text

@@ -36,6 +36,12 @@ test("a line break in a field does not begin another plain line", () => {
   expect(lines[0]).toContain('refused object="a\\nERROR b"\n');
 });
 
+test("a plain line has no character that a terminal obeys", () => {
+  const { lines, log } = written("plain");
+  log.warn("a\nb", { object: "\u202e", error: "\u009b2J" });
+  expect(lines[0]).toContain('a\\nb object=\\u202e error="\\u009b2J"\n');
+});
+
 test("batchedWrite joins the lines of one turn, in order", async () => {
   const writes: string[] = [];
   const write = batchedWrite((text) => void writes.push(text));
