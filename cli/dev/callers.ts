@@ -9,6 +9,7 @@ import {
   principalOf,
 } from "#api/workload/oaas/access/principal.ts";
 import { authenticate, type Authenticated } from "#workloads/gateway/access/authenticate.ts";
+import { TOKEN_EXPIRED } from "#workloads/gateway/access/outside-call.ts";
 import type { RefusedToken } from "#workloads/gateway/identity/tokens.ts";
 import type { Embedding } from "#workloads/gateway/program.ts";
 import type { Callers } from "#workloads/odgm/invoke/function-call.ts";
@@ -33,6 +34,16 @@ const UNVERIFIED: RefusedToken = {
   kind: "refused",
   reason: "UNAUTHENTICATED",
   message: "oaas dev has no issuers: use an API key, or choose a caller with --as",
+};
+const EXPIRED: RefusedToken = {
+  kind: "refused",
+  reason: "UNAUTHENTICATED",
+  message: TOKEN_EXPIRED.message,
+};
+const MALFORMED_EXPIRY: RefusedToken = {
+  kind: "refused",
+  reason: "UNAUTHENTICATED",
+  message: 'the claim "exp" of the token must be a number of seconds since 1970',
 };
 const INVALID_RULES: Authenticated = {
   kind: "refused",
@@ -109,5 +120,9 @@ function devCallerOf(authorization: string | undefined): Authenticated | undefin
   if (parsed.kind === "invalid") return UNVERIFIED;
   const { principal } = parsed;
   const kind = principal === undefined ? "anonymous" : "verified";
-  return { kind, principal, header: encodePrincipal(principal) };
+  const { exp = Infinity } = principal?.claims ?? {};
+  if (typeof exp !== "number") return MALFORMED_EXPIRY;
+  const expiresAtMs = exp * 1000;
+  if (Date.now() >= expiresAtMs) return EXPIRED;
+  return { kind, principal, header: encodePrincipal(principal), expiresAtMs };
 }

@@ -21,9 +21,15 @@ const OAAS = join(import.meta.dirname, "../../../bin/oaas.mjs");
 const IN_FORCE = "the rules are in force";
 const ACCOUNT = '"kubernetes:system:serviceaccount:default:default"';
 
-const source = (name: string): string => `import { emit, method, OaaSObject, sleep } from "oaas";
+const source = (
+  name: string,
+): string => `import { emit, method, OaaSObject, presence, sleep, Table } from "oaas";
 export default class ${name} extends OaaSObject {
   seen = "";
+  rows = new Table<string>();
+  @method({ readonly: true }) read() { return this.seen; }
+  @method({ readonly: true }) history() { return this.rows.feed(); }
+  @method({ readonly: true }) enter() { return presence({ user: "one" }); }
   @method() who() { return this.caller?.id ?? "nobody"; }
   @method({ stateless: true }) whoAlone() { return this.caller?.id ?? "nobody"; }
   @method() fail() { throw new Error("the provider is down"); }
@@ -189,6 +195,32 @@ it("a token or class credential that cannot be verified is refused", async () =>
   const answer = await request("Ledger/objects/main/invokes/who", { method: "POST", headers });
   expect(answer.status).toBe(401);
 });
+
+it.each([
+  ["1", "the token has expired"],
+  ["soon", "must be a number of seconds"],
+  ["null", "must be a number of seconds"],
+])("a token with exp=%s is refused: %s", async (exp, message) => {
+  const headers = { authorization: `Bearer ${devTokenOf("login:alice", [`exp=${exp}`])}` };
+  const answer = await request("Account/objects/alice/invokes/who", { method: "POST", headers });
+  expect([answer.status, await answer.text()]).toEqual([401, expect.stringContaining(message)]);
+});
+
+it("open channels end with 401 when their token expires", async () => {
+  const token = devTokenOf("login:eve", [`exp=${Date.now() / 1000 + 5}`]);
+  const follow = async (route: string): Promise<unknown> => {
+    const answer = await request(`Account/objects/eve/${route}`, {
+      method: "POST",
+      headers: { authorization: `Bearer ${token}` },
+      body: JSON.stringify({ session: "a".repeat(16) }),
+      signal: AbortSignal.timeout(40_000),
+    });
+    return [answer.status, (await answer.text()).trim().split("\n").at(-1)];
+  };
+  const routes = ["watches/read", "feeds/history", "presence/enter", "streams/advise"];
+  const ended = [200, expect.stringMatching(/"status":401.*the token has expired/)];
+  expect(await Promise.all(routes.map(follow))).toEqual(routes.map(() => ended));
+}, 60_000);
 
 it("nested calls and sends keep the caller, and an alarm runs as the class", async () => {
   expect(await call("Account/alice", "ask", ALICE)).toBe('"login:alice"');
