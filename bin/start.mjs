@@ -10,6 +10,9 @@ import { fileURLToPath } from "node:url";
 import { caches, ensureNode } from "./node.mjs";
 
 const NODE_MIN = 26;
+/** Names the process that has started this one under the pinned Node. */
+const LAUNCHER_ENV = "OAAS_LAUNCHER_PID";
+const LAUNCHER_CHECK_MS = 250;
 
 /** Calls the function `run` of the program with the command line. */
 export async function start(program, run) {
@@ -17,10 +20,24 @@ export async function start(program, run) {
     runUnder(await ensureNode());
     return;
   }
+  endWithLauncher();
   // What Node has compiled once is kept: commands start in half the time.
   nodeModule.enableCompileCache(join(caches, "compiled"));
   const main = await import(fileOf(program).href);
   await main[run](process.argv.slice(2), (name) => fileURLToPath(fileOf(name)));
+}
+
+/** A launcher cannot pass SIGKILL on, but its child then gets another parent. */
+function endWithLauncher() {
+  const launcher = process.env[LAUNCHER_ENV];
+  if (launcher === undefined) return;
+  // The commands that this one starts have no launcher.
+  delete process.env[LAUNCHER_ENV];
+  const timer = setInterval(() => {
+    if (process.ppid === Number(launcher)) return;
+    clearInterval(timer);
+    process.kill(process.pid, "SIGTERM");
+  }, LAUNCHER_CHECK_MS).unref();
 }
 
 function fileOf(program) {
@@ -31,6 +48,7 @@ function fileOf(program) {
 function runUnder(node) {
   // Assigned, because Windows spells the name in its own way.
   process.env.PATH = [dirname(node), process.env.PATH ?? ""].join(delimiter);
+  process.env[LAUNCHER_ENV] = String(process.pid);
   const args = [...process.argv.slice(1)];
   const child = spawn(node, args, { stdio: "inherit" });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {

@@ -18,6 +18,8 @@ const COMPILER_OPTIONS = {
   noEmit: true,
   allowImportingTsExtensions: true,
   skipLibCheck: true,
+  // Without this, TypeScript ignores @types/node. "node" would be an error until it is installed.
+  types: ["*"],
 };
 
 /** The source of the starter class that `oaas init` writes. */
