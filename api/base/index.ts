@@ -9,7 +9,7 @@ export type { Admission } from "./circuit.ts";
 export { errorMessage, PlatformError } from "./errors.ts";
 export type { Retry } from "./errors.ts";
 export { InFlight } from "./in-flight.ts";
-export { isRecord, isTextList, parseJson } from "./json.ts";
+export { isRecord, isTextList, JSON_DEPTH_MAX, parseJson, tooDeepAt } from "./json.ts";
 export { errorReasons, fieldText, lineFields } from "./log-line.ts";
 export { nearestName } from "./nearest.ts";
 export type { CancelTimer, Clock, Hasher, LogFields, Logger, Rng, Scheduler } from "./ports.ts";

@@ -13,6 +13,7 @@ import {
   getObject,
   listObjects,
   parseFields,
+  renderObject,
   setFields,
   typeChanges,
 } from "./objects.ts";
@@ -98,7 +99,7 @@ function addObjectCommands(objects: Command): void {
     .action(async (object: string, options: TargetOptions) => {
       const name = requireObject(await nameOf(object));
       await reading(options, async (gateway) => {
-        print(JSON.stringify(await getObject(gateway, name, warn), undefined, 2));
+        print(renderObject(await getObject(gateway, name, warn)));
       });
     });
   withTarget(

@@ -1,5 +1,5 @@
 // Reads and writes objects as a class's author sees them: as fields with JSON values.
-import { printable } from "#api/base/index.ts";
+import { JSON_DEPTH_MAX, parseJson, printable, tooDeepAt } from "#api/base/index.ts";
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { ROW_SEPARATOR } from "#api/workload/oaas/classes/tables.ts";
 
@@ -12,15 +12,15 @@ const BYTES = 0;
 const PAGE = 1000;
 const UNNOTICED_ROW = "open feeds and size() miss this write: change rows in a method instead";
 
-/**
- * The fields and rows of an object, by name. An entry that is no JSON is given as text. If there
- * are too many rows, it leaves them out and calls `warn`.
- */
+/** The stored texts of an object's fields and rows, by name. */
+type StoredTexts = Readonly<Record<string, string>>;
+
+/** Reads an object. If there are too many rows, it leaves them out and calls `warn`. */
 export async function getObject(
   gateway: GatewayClient,
   name: ObjectName,
   warn?: (line: string) => void,
-): Promise<Readonly<Record<string, unknown>>> {
+): Promise<StoredTexts> {
   const read = (path: string): Promise<string> =>
     gateway.ask({ method: "GET", path, isRepeatable: true });
   const text = await read(pathOf(name)).catch((cause: unknown) => {
@@ -34,8 +34,20 @@ export async function getObject(
   return Object.fromEntries(
     Object.entries(entries)
       .filter(([key]) => key !== SYSTEM_ENTRY)
-      .map(([key, { data }]) => [key, valueOf(Buffer.from(data, "base64").toString("utf8"))]),
+      .map(([key, { data }]) => [key, Buffer.from(data, "base64").toString("utf8")]),
   );
+}
+
+/**
+ * An object as indented JSON. An entry that is no JSON is given as a string, and one that is too
+ * deep to be indented as it is stored.
+ */
+export function renderObject(stored: StoredTexts): string {
+  const members = Object.entries(stored).map(([key, text]) => {
+    const json = isTooDeep(text) ? text : JSON.stringify(valueOf(text), undefined, 2);
+    return `\n${JSON.stringify(key)}: ${json}`.replaceAll("\n", "\n  ");
+  });
+  return members.length === 0 ? "{}" : `{${members.join(",")}\n}`;
 }
 
 /**
@@ -54,7 +66,8 @@ export async function typeChanges(
   });
   const row = Object.keys(fields).find((key) => key.includes(ROW_SEPARATOR));
   const ofRows = row === undefined ? [] : [`if ${row} is a row, ${UNNOTICED_ROW}`];
-  const ofTypes = Object.entries(stored).flatMap(([field, old]: [string, unknown]) => {
+  const ofTypes = Object.entries(stored).flatMap(([field, text]: [string, string]) => {
+    const old = valueOf(text);
     const value = Object.hasOwn(fields, field) ? fields[field] : null;
     const [before, after] = [jsonTypeOf(old), jsonTypeOf(value)];
     if (old === null || value === null || before === after) return [];
@@ -134,11 +147,32 @@ export async function* listObjects(
     for (const { object_id: stored, fields } of page.objects) {
       const id = /[\t\n\r]/.test(stored) ? printable(stored) : stored;
       if (index === undefined) yield id;
-      else if (fields !== undefined) yield `${id}\t${JSON.stringify(fields)}`;
+      else if (fields !== undefined) yield `${id}\t${compactJson(fields)}`;
       else throw new Problem("the gateway has ignored the query", "upgrade it");
     }
     cursor = page.next_cursor;
   } while (cursor !== undefined);
+}
+
+/** Like JSON.stringify for parsed JSON, but without recursion, so that any depth can be printed. */
+function compactJson(whole: object): string {
+  let json = "";
+  const stack: (string | object)[] = [whole];
+  for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
+    if (typeof next === "string") json += next;
+    else for (const part of partsOf(next).toReversed()) stack.push(part);
+  }
+  return json;
+}
+
+/** The JSON of an array or object as texts, between which its own arrays and objects stand. */
+function partsOf(value: object): readonly (string | object)[] {
+  const isArray = Array.isArray(value);
+  const members = Object.entries(value).flatMap(([key, member]: [string, unknown], at) => [
+    (at === 0 ? "" : ",") + (isArray ? "" : `${JSON.stringify(key)}:`),
+    typeof member === "object" && member !== null ? member : JSON.stringify(member),
+  ]);
+  return isArray ? ["[", ...members, "]"] : ["{", ...members, "}"];
 }
 
 /** Parses FIELD=VALUE. A value that is not JSON is taken as a string. Throws Problem. */
@@ -148,6 +182,10 @@ export function parseFields(texts: readonly string[]): Readonly<Record<string, u
       const at = text.indexOf("=");
       if (at < 1) throw new Problem(`"${text}" is no field`, "write FIELD=VALUE, as in count=3");
       const [field, value] = [text.slice(0, at), text.slice(at + 1)];
+      if (isTooDeep(value)) {
+        const problem = `field ${field} nests more than ${JSON_DEPTH_MAX} arrays and objects`;
+        throw new Problem(problem, "store a flatter value");
+      }
       const [tooLarge] = oversizedNumbers(value);
       if (tooLarge !== undefined) {
         throw new Problem(
@@ -171,6 +209,10 @@ function oversizedNumbers(text: string): readonly string[] {
     return value;
   });
   return found;
+}
+
+function isTooDeep(text: string): boolean {
+  return tooDeepAt(text) !== undefined && parseJson(text) !== undefined;
 }
 
 function valueOf(text: string): unknown {

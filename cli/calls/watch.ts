@@ -1,5 +1,5 @@
 // `oaas watch`: the results of a readonly method as lines of JSON, through the client library.
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, JSON_DEPTH_MAX, tooDeepAt } from "#api/base/index.ts";
 import { encodeValue } from "#workloads/sdk/classes/state/values.ts";
 import { CallError, connect, watch, type ConnectOptions } from "#workloads/sdk/client/index.ts";
 
@@ -19,6 +19,10 @@ export interface WatchRequest {
 
 /** The argument in a payload of the command line. Throws Problem if it is not JSON. */
 export function parseArgument(payload: string | undefined): unknown {
+  if (tooDeepAt(payload ?? "") !== undefined) {
+    const problem = `the payload nests more than ${JSON_DEPTH_MAX} arrays and objects`;
+    throw new Problem(problem, "pass a flatter value");
+  }
   try {
     return payload === undefined || payload === "" ? undefined : JSON.parse(payload);
   } catch (cause: unknown) {

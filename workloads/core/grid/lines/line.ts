@@ -2,7 +2,15 @@
 import { fromJson, toBinary, type JsonValue } from "@bufbuild/protobuf";
 import { base64Decode } from "@bufbuild/protobuf/wire";
 
-import { errorMessage, isRecord, isTextList, parseJson, utf8Encode } from "#api/base/index.ts";
+import {
+  errorMessage,
+  isRecord,
+  isTextList,
+  JSON_DEPTH_MAX,
+  parseJson,
+  tooDeepAt,
+  utf8Encode,
+} from "#api/base/index.ts";
 import { ObjectEventSchema } from "#api/gen/oprc-data_pb.ts";
 import { ROW_SEPARATOR } from "#api/workload/oaas/classes/tables.ts";
 import type { Entry, Expiry } from "#workloads/core/grid/store/index.ts";
@@ -60,6 +68,11 @@ const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 
 /** Throws {@link LineError}. */
 export function parseLine({ number, text }: NumberedLine): Line {
+  const deepAt = tooDeepAt(text);
+  if (deepAt !== undefined) {
+    const problem = `it nests more than ${JSON_DEPTH_MAX} arrays and objects`;
+    throw new LineError(number, `${problem}, at character ${deepAt + 1}`);
+  }
   const json = parseJson(text);
   if (!isRecord(json)) throw new LineError(number, syntaxProblem(text));
   const line = new Members(json, number);
@@ -185,7 +198,8 @@ function bytesOf(members: Members, name: string): Uint8Array {
 function dataOf(json: string, members: Members, name: string): Uint8Array {
   const exact = members.text(name);
   if (exact === undefined) return utf8Encode(json);
-  if (parseJson(exact) !== undefined && isShownFormOf(exact, json)) return utf8Encode(exact);
+  const isJson = tooDeepAt(exact) === undefined && parseJson(exact) !== undefined;
+  if (isJson && isShownFormOf(exact, json)) return utf8Encode(exact);
   throw members.error(name, "differs from the value; remove it if the value's change is meant");
 }
 

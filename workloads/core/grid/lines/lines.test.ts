@@ -172,7 +172,16 @@ it("completes a short file with counters, stored ids and times to live", () => {
   );
 });
 
+const nested = (levels: number): string => "[".repeat(levels) + "]".repeat(levels);
+
+it("accepts a line of 1,000 levels, and does not count brackets in strings", () => {
+  const fields = `"a":${nested(998)},"b":"\\"${nested(2000)}\\\\","c":[]`;
+  expect(imported(line(`"fields":{${fields}}`))).toHaveLength(4);
+});
+
 it.each<[string, string | Uint8Array]>([
+  ["line 2: it nests more than 1000", OWN + line(`"fields":{"a":"\\\\","b":${nested(999)}}`, "y")],
+  ["at character 1054", line(`"table":"t","key":"a","value":${nested(200_000)}`)],
   ["line 1: the file is in UTF-16", Buffer.from(`\uFEFF${OWN}`, "utf16le")],
   ["line 1: the file is in UTF-16", Buffer.from(OWN, "utf16le").swap16()],
   ["line 1: the file is compressed with gzip", Buffer.of(0x1f, 0x8b, 8, 0)],
