@@ -17,8 +17,12 @@ import { silentLogger } from "#workloads/platform/index.ts";
 import { command } from "../command.ts";
 import { Problem } from "../problem.ts";
 import { withDevClasses } from "./dev-classes.ts";
+import { objectsWithPendingCalls } from "./pending-calls.ts";
 import { objectsText, Progress } from "./progress.ts";
 import { withTemporary } from "./temporary.ts";
+
+/** The most objects that the warning about pending calls names. */
+const NAMED_MAX = 20;
 
 /** The flags of the command. */
 export interface ExportOptions {
@@ -87,9 +91,10 @@ async function exportBackup(store: FolderStore, names: readonly string[], output
   process.stderr.write(`exported ${objectsText(objects)}, as of ${printable(startedAt)}\n`);
   const pending = partitions.reduce((sum, { file }) => sum + (file.pendingCalls ?? 0), 0);
   if (pending === 0) return;
-  process.stderr.write(
-    `warning: pending calls are left out (${pending}), so work may be half done\n`,
-  );
+  const owners = await objectsWithPendingCalls(store, partitions, NAMED_MAX + 1);
+  const named = owners.map((name, at) => `  ${at < NAMED_MAX ? printable(name) : "and more"}\n`);
+  const warning = `warning: pending calls are left out (${pending}), so work may be half done in:`;
+  process.stderr.write(`${warning}\n${named.join("")}`);
 }
 
 async function writeOutput(lines: AsyncIterable<Uint8Array>, output = "-"): Promise<void> {
