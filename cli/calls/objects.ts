@@ -12,15 +12,15 @@ const BYTES = 0;
 const PAGE = 1000;
 const UNNOTICED_ROW = "open feeds and size() miss this write: change rows in a method instead";
 
-/** The stored texts of an object's fields and rows, by name. */
-type StoredTexts = Readonly<Record<string, string>>;
-
-/** Reads an object. If there are too many rows, it leaves them out and calls `warn`. */
+/**
+ * The fields and rows of an object, by name. An entry that is no JSON is given as text. If there
+ * are too many rows, it leaves them out and calls `warn`.
+ */
 export async function getObject(
   gateway: GatewayClient,
   name: ObjectName,
   warn?: (line: string) => void,
-): Promise<StoredTexts> {
+): Promise<Readonly<Record<string, unknown>>> {
   const read = (path: string): Promise<string> =>
     gateway.ask({ method: "GET", path, isRepeatable: true });
   const text = await read(pathOf(name)).catch((cause: unknown) => {
@@ -34,20 +34,14 @@ export async function getObject(
   return Object.fromEntries(
     Object.entries(entries)
       .filter(([key]) => key !== SYSTEM_ENTRY)
-      .map(([key, { data }]) => [key, Buffer.from(data, "base64").toString("utf8")]),
+      .map(([key, { data }]) => [key, valueOf(Buffer.from(data, "base64").toString("utf8"))]),
   );
 }
 
-/**
- * An object as indented JSON. An entry that is no JSON is given as a string, and one that is too
- * deep to be indented as it is stored.
- */
-export function renderObject(stored: StoredTexts): string {
-  const members = Object.entries(stored).map(([key, text]) => {
-    const json = isTooDeep(text) ? text : JSON.stringify(valueOf(text), undefined, 2);
-    return `\n${JSON.stringify(key)}: ${json}`.replaceAll("\n", "\n  ");
-  });
-  return members.length === 0 ? "{}" : `{${members.join(",")}\n}`;
+/** The fields as JSON, indented unless they are too deep for that. */
+export function renderObject(fields: Readonly<Record<string, unknown>>): string {
+  const compact = compactJson(fields);
+  return tooDeepAt(compact) === undefined ? JSON.stringify(fields, undefined, 2) : compact;
 }
 
 /**
@@ -66,8 +60,7 @@ export async function typeChanges(
   });
   const row = Object.keys(fields).find((key) => key.includes(ROW_SEPARATOR));
   const ofRows = row === undefined ? [] : [`if ${row} is a row, ${UNNOTICED_ROW}`];
-  const ofTypes = Object.entries(stored).flatMap(([field, text]: [string, string]) => {
-    const old = valueOf(text);
+  const ofTypes = Object.entries(stored).flatMap(([field, old]: [string, unknown]) => {
     const value = Object.hasOwn(fields, field) ? fields[field] : null;
     const [before, after] = [jsonTypeOf(old), jsonTypeOf(value)];
     if (old === null || value === null || before === after) return [];
@@ -182,7 +175,7 @@ export function parseFields(texts: readonly string[]): Readonly<Record<string, u
       const at = text.indexOf("=");
       if (at < 1) throw new Problem(`"${text}" is no field`, "write FIELD=VALUE, as in count=3");
       const [field, value] = [text.slice(0, at), text.slice(at + 1)];
-      if (isTooDeep(value)) {
+      if (tooDeepAt(value) !== undefined && parseJson(value) !== undefined) {
         const problem = `field ${field} nests more than ${JSON_DEPTH_MAX} arrays and objects`;
         throw new Problem(problem, "store a flatter value");
       }
@@ -209,10 +202,6 @@ function oversizedNumbers(text: string): readonly string[] {
     return value;
   });
   return found;
-}
-
-function isTooDeep(text: string): boolean {
-  return tooDeepAt(text) !== undefined && parseJson(text) !== undefined;
 }
 
 function valueOf(text: string): unknown {

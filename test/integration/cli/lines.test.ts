@@ -131,7 +131,7 @@ it("refuses to write a value that is nested too deeply, and shows a stored one",
   expect((await post("stored", "batch-set", { values })).ok).toBe(true);
   const shown = await oaas("object", "get", "Cart/stored");
   expect(shown.stderr).toBe("");
-  expect(shown.stdout.replace(deep, "DEEP")).toContain('{\n  "a": DEEP,\n  "b": [\n    1\n  ],\n');
+  expect(shown.stdout.replace(deep, "DEEP")).toContain('{"a":DEEP,"b":[1],');
   const listed = await oaas("object", "list", "Cart", "--index", "byOwner", "--select", "a,b");
   expect(listed.stdout.replace(deep, "DEEP")).toContain('stored\t{"a":DEEP,"b":[1]}\n');
   expect((await oaas("import", "deep.jsonl")).stderr).toMatch(
