@@ -223,9 +223,13 @@ it("resets a feed for an import and a restore, and ends all for an erasure", asy
   const [rows, anna] = [follow(room), enter(room)];
   await room.add({ text: "saved" });
   await runJob({ keep: 1 });
+  await bed.send("PUT", `${pathOf("kept")}/entries/messages%2F000000000000`, '"edited"');
+  await until(() => rows.values.join() === "edited");
+  await runJob({ restore: 1, replace: true });
+  await until(() => rows.values.join() === "saved");
   await room.add({ text: "lost" });
   await until(() => rows.values.join() === "saved,lost");
-  await runJob({ restore: 1, replace: true });
+  await runJob({ restore: 2, replace: true });
   await until(() => rows.values.join() === "saved");
   for (const [at, value] of ["tpyo", "typo"].entries()) {
     const own = { class: COLLECTION, id: "kept" };
@@ -237,7 +241,7 @@ it("resets a feed for an import and a restore, and ends all for an erasure", asy
       join(folder.path, "in.jsonl"),
       lines.map((line) => JSON.stringify(line)).join("\n"),
     );
-    await runJob({ restore: 2 + at, jsonLines: "in.jsonl", replace: true });
+    await runJob({ restore: 3 + at, jsonLines: "in.jsonl", replace: true });
     await until(() => rows.values.join() === value);
   }
   await room.add({ text: "new" });
@@ -245,6 +249,32 @@ it("resets a feed for an import and a restore, and ends all for an erasure", asy
   await bed.send("PUT", `${pathOf("kept")}/erasure`);
   await until(() => rows.error !== undefined && anna.error !== undefined);
   expect([rows.error, anna.error]).toMatchObject([{ status: 410 }, { status: 410 }]);
+});
+
+it("resets a feed for an edit over REST, but not for later appends", async () => {
+  const room = roomOf("edited");
+  const rows = follow(room);
+  for (const text of ["a", "b", "c"]) await room.add({ text });
+  await until(() => rows.values.join() === "a,b,c");
+  const entry = (key: string): string => `${pathOf("edited")}/entries/messages%2F${key}`;
+  const batch = { delete_keys: ["messages/000000000002"] };
+  for (const [method, path, body, values] of [
+    ["PUT", entry("000000000000"), '"A"', "A,b,c"],
+    ["DELETE", entry("000000000001"), undefined, "A,c"],
+    ["PUT", entry("0"), '"first"', "first,A,c"],
+    ["POST", `${pathOf("edited")}/batch-set`, JSON.stringify(batch), "first,A"],
+  ] as const) {
+    const headers = {
+      authorization: `Bearer ${keyOf("user0")}`,
+      "content-type": method === "POST" ? "application/json" : "text/plain",
+    };
+    await fetch(bed.gateway.url + path, { method, headers, body: body ?? null });
+    await until(() => rows.values.join() === values);
+  }
+  await bed.send("PUT", `${pathOf("edited")}/entries/banned`, '"nobody"');
+  await room.add({ text: "d" });
+  await until(() => rows.values.join() === "first,A,d");
+  expect(rows.resets).toBe(5);
 });
 
 it("delivers each row once while the leader, a gateway and the runner are killed", async () => {

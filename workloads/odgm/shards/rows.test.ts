@@ -19,6 +19,7 @@ import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { objectForFlow } from "../invoke/inner/macro.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { answerRead } from "../serve/answers.ts";
+import { EDITED_TABLES_MAX } from "./row-edits.ts";
 import type { ObjectView, ValuesPage } from "./shard.ts";
 import { basicBed, raftBed, stagedOn, type RowBed, type Traffic } from "./testing/row-beds.ts";
 
@@ -105,6 +106,36 @@ describe.each([
       }
     });
     await fc.assert(property, { numRuns: 150 });
+  }, 60_000);
+
+  const other = Uint8Array.of(10, 1, 49);
+  const summed = systemEntry({ tables: { log: { sum: "000000000001" } } });
+  it.each<[string, Record<string, Uint8Array>, string[], string | undefined]>([
+    ["an overwritten row", { [row(0)]: VALUE, [row(1)]: other }, [], row(1)],
+    ["a deleted row", {}, [row(7), row(0)], row(0)],
+    ["a new row", { "log/": VALUE }, [], "log/"],
+    ["a whole object, as it was read", { [SYSTEM_ENTRY]: WITH_LOG, [row(1)]: other }, [], row(1)],
+    ["no write of a method", { [SYSTEM_ENTRY]: summed, [row(2)]: VALUE }, [], undefined],
+    ["no write that keeps the rows", { [row(1)]: VALUE, name: other }, [row(7)], undefined],
+    ["no entry outside of a table", { "other/1": VALUE }, [], undefined],
+  ])("notes for feeds %s", async (_what, values, deletes, key) => {
+    const bed = await makeBed();
+    await bed.write(mutation("a", [SYSTEM_ENTRY, row(0), row(1)]));
+    const sets = Object.entries(values).map(([key, value]) => ({ key, value }));
+    await bed.write({ ...mutation("a", [], deletes), sets });
+    const edits = ["log", "other"].map((table) => bed.rowEdits.lastOf("a", table));
+    expect(edits).toEqual([key && { key, version: 2 }, undefined]);
+  });
+
+  it("forgets the edit of the table that has rested longest", async () => {
+    const bed = await makeBed();
+    const ids = Array.from({ length: EDITED_TABLES_MAX + 1 }, (_, at) => `object-${at}`);
+    for (const id of ids) {
+      await bed.write(mutation(id, [SYSTEM_ENTRY]));
+      await bed.write(mutation(id, [row(0)]));
+      if (id === "object-1") await bed.write(mutation("object-0", [row(1)]));
+    }
+    expect(ids.filter((id) => bed.rowEdits.lastOf(id, "log") === undefined)).toEqual(["object-1"]);
   }, 60_000);
 
   it("starts a deleted object without its former rows", async () => {

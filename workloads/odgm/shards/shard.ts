@@ -20,6 +20,7 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 import type { DamageGuard } from "../storage/damage-guard.ts";
 import type { WriteHold } from "../storage/write-hold.ts";
 import type { ShardInvocations } from "./invocations.ts";
+import type { RowEdits } from "./row-edits.ts";
 import type { ShardEvents } from "./shard-events.ts";
 import type { ChangeListener, ShardSlots, SlotPlaces } from "./slots.ts";
 
@@ -154,6 +155,8 @@ export interface Shard {
   readonly indexes?: ShardIndexes;
   /** Absent on shards with several writers. */
   readonly hold?: WriteHold;
+  /** Absent on shards with several writers. */
+  readonly rowEdits?: Pick<RowEdits, "lastOf">;
   /** Present if the shard honors `WriteTerms.conditions`; no other may be given such a write. */
   readonly checksConditions?: true;
   /** False while a Raft leader refuses growth. Other shards depend on `Member.mayGrow`. */

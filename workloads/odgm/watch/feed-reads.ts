@@ -5,6 +5,7 @@ import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { computeFeedPage, type FeedSource } from "#workloads/core/grid/feeds/index.ts";
 import { decodeValue } from "#workloads/core/grid/lines/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
@@ -21,7 +22,7 @@ export function answerFeed(polls: LeaderPolls, call: DataCall, respond: Responde
   }
   const serve = ({ poll, shard, placement, id }: LedPoll): void => {
     placement.checkObject(id);
-    const page = computeFeedPage(sourceOf(shard, id), target);
+    const page = computeFeedPage(sourceOf(shard, id, target.table), target);
     if (page.kind === "invalid") throw refuse("INVALID_REQUEST", page.message);
     const { json, cursor, more } = page;
     poll.ok([encoded(ReadFeedResponseSchema, { json, cursor, more })]);
@@ -29,10 +30,11 @@ export function answerFeed(polls: LeaderPolls, call: DataCall, respond: Responde
   return polls.answer(call, respond, { target, serve });
 }
 
-function sourceOf(shard: Shard, id: string): FeedSource {
+function sourceOf(shard: Shard, id: string, table: string): FeedSource {
   const { value: system } = shard.getValue(id, SYSTEM_ENTRY);
   return {
     system: system && textOf(decodeValue(system).data),
+    edit: editOf(shard, id, table),
     stamp: () => markOf(shard, id).stamp,
     list: (range) => {
       const { entries, more } = shard.listValues(id, { after: undefined, ...range });
@@ -43,6 +45,14 @@ function sourceOf(shard: Shard, id: string): FeedSource {
       return { rows, more };
     },
   };
+}
+
+/** The text covers the row's present value, because a restore that undoes the edit is not noted. */
+function editOf(shard: Shard, id: string, table: string): string | undefined {
+  const edit = shard.rowEdits?.lastOf(id, table);
+  if (edit === undefined) return undefined;
+  const { value } = shard.getValue(id, edit.key);
+  return `${edit.version}.${value === undefined ? "" : xxh3(value).toString(36)}`;
 }
 
 function textOf(bytes: Uint8Array): string {

@@ -20,6 +20,8 @@ const CURSOR_LENGTH_MAX = 17 * ENTRY_KEY_BYTES_MAX;
 export interface FeedSource {
   /** The text of the entry `$oaas`; undefined if there is none. */
   readonly system: string | undefined;
+  /** A text that differs after each edit of the table that has left its checksum as it is. */
+  readonly edit?: string | undefined;
   /** Returns a text that differs after each change of the object. */
   stamp(): string;
   /** Lists entries. `more` is true if the listing may have ended early. */
@@ -102,8 +104,10 @@ function checksumOf(source: FeedSource, table: string): number | undefined {
   const { tables } = system;
   const record = isRecord(tables) && Object.hasOwn(tables, table) ? tables[table] : undefined;
   if (!isRecord(record)) return undefined;
+  const hashOf = (json: string): number => rowHashOf({ key: table, json, note: "" });
   // An import and an older release write no checksum, so any change may have touched the rows.
-  return parseChecksum(record["sum"]) ?? rowHashOf({ key: table, json: source.stamp(), note: "" });
+  const checksum = parseChecksum(record["sum"]) ?? hashOf(source.stamp());
+  return source.edit === undefined ? checksum : addHashes(checksum, hashOf(source.edit));
 }
 
 function beginning(

@@ -38,6 +38,7 @@ import {
   readValue,
 } from "../objects.ts";
 import type { Purge } from "../purge.ts";
+import { editedRowsOf, RowEdits } from "../row-edits.ts";
 import type {
   Lead,
   ObjectPage,
@@ -117,6 +118,7 @@ export class BasicShard implements Shard, CommitMember {
   readonly events: LocalEvents;
   readonly invocations: BasicInvocations;
   readonly indexes: BasicIndexes;
+  readonly rowEdits = new RowEdits();
   readonly purge: Purge;
   #listener: ChangeListener | undefined;
   #tokens: ExclusiveTokens;
@@ -532,7 +534,10 @@ export class BasicShard implements Shard, CommitMember {
       depth,
       index: this.#index + 1,
     });
+    const edited = editedRowsOf(write, () => this.#newestState(id));
     this.#keep(id, plan, events);
+    if (edited.length > 0)
+      this.#committer.whenDurable(() => this.rowEdits.note(id, edited, plan.version));
     if (summary !== undefined) this.events.reportWhenDurable(summary);
     if (events.length > 0) this.events.notifyWhenDurable();
   }

@@ -42,6 +42,7 @@ import { dueObjects, timedSource } from "../expiry.ts";
 import { enteredBy, runAcrossSlots, versionsAt } from "../invocations.ts";
 import { failedCondition, keepChange, objectReader } from "../objects.ts";
 import { isMoving, type PurgeBatch } from "../purge.ts";
+import { editedRowsOf, RowEdits } from "../row-edits.ts";
 import { SWEPT_CALLS, type SlotWatcher } from "../slots.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 import type {
@@ -89,6 +90,8 @@ export class RaftMachine implements GroupMachine {
   /** Tracks which slots this partition serves. */
   readonly moves: SlotMoves;
   readonly indexes = new Indexes();
+  /** Not part of the replicated state: no outcome depends on it. */
+  readonly rowEdits = new RowEdits();
   /** Notified of all writes while slots are copied away. */
   watcher: SlotWatcher | undefined;
   /** Set for a private collection, before the first command. */
@@ -351,7 +354,9 @@ export class RaftMachine implements GroupMachine {
     const planned = { write, plan, depth: at.depth, nowMs: this.timeMs };
     this.events.appendForWrite(planned, at, this.recordWriter(state));
     if (plan.changes.length > 0) {
+      const edited = editedRowsOf(write, () => timedSource({ state }, this));
       this.store(plan.changes, state, write);
+      this.rowEdits.note(write.id, edited, plan.version);
       this.noteChange(write.id, plan, state, at.timeMs);
     } else if (write.kind === "delete") {
       // An object that was never written can have workflows.

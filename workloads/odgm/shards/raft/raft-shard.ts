@@ -119,6 +119,7 @@ export class RaftShard implements Shard {
   readonly checksConditions = true;
   private readonly options: RaftShardOptions;
   private readonly machine = new RaftMachine();
+  readonly rowEdits = this.machine.rowEdits;
   private readonly group: Group;
   private readonly source: ObjectSource;
   private readonly starts: StartFence;

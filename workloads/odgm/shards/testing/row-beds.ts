@@ -21,6 +21,7 @@ import { timedSource } from "../expiry.ts";
 import { listValues, readObject, readValue } from "../objects.ts";
 import { encodeCommand } from "../raft/raft-commands.ts";
 import { RaftMachine } from "../raft/raft-machine.ts";
+import type { RowEdits } from "../row-edits.ts";
 import type { ObjectView } from "../shard.ts";
 
 /** The records and bytes that were read from or written to a store. */
@@ -35,6 +36,7 @@ export interface RowBed {
   readonly traffic: Traffic;
   readonly view: ObjectView;
   readonly reader: RecordReader;
+  readonly rowEdits: RowEdits;
   /** Resolves when the write is in the store. */
   write(write: ObjectWrite): Promise<void>;
 }
@@ -76,7 +78,7 @@ export async function basicBed(): Promise<RowBed> {
   const shard = new BasicShard({ partition: 0, number: 0, incarnation: "i", ...parts });
   const write = (asked: ObjectWrite): Promise<void> =>
     new Promise((resolve) => shard.write(asked, { mayGrow: true, view: false }, () => resolve()));
-  return { traffic, view: shard, reader: shard.slots.reader, write };
+  return { traffic, view: shard, reader: shard.slots.reader, rowEdits: shard.rowEdits, write };
 }
 
 /** A Raft replica's state machine and state, behind the applier that feeds them. */
@@ -127,7 +129,7 @@ export async function raftBed({ predicts = true } = {}): Promise<RaftBed> {
   const write = async (asked: ObjectWrite): Promise<void> => {
     await apply([writeCommand(asked)]);
   };
-  return { traffic, view, reader: state, state, write, apply };
+  return { traffic, view, reader: state, rowEdits: machine.rowEdits, state, write, apply };
 }
 
 /** The command of a write without identity or token. */
