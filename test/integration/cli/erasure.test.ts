@@ -1,10 +1,12 @@
 // Erasure against `oaas dev`: from a method and from the command line, with files and compaction.
+import { createHmac } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
+import { readBlocks } from "#hack/operator/guide.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { OaasDev } from "#test/support/oaas-dev.ts";
 import { waitUntil } from "#test/support/wait.ts";
@@ -13,7 +15,7 @@ import { connect } from "#workloads/sdk/client/index.ts";
 
 import { link, makeFolder, ROOT, runProgram, writeFiles } from "./project-folder.ts";
 
-const USER = `import { method, OaaSObject, sleep } from "oaas";
+const USER = `import { method, OaaSObject, remote, send, sleep } from "oaas";
 export default class User extends OaaSObject {
   text = "";
   picture: string | null = null;
@@ -28,6 +30,9 @@ export default class User extends OaaSObject {
     return this.object("site.User/0/" + id).invoke("note", "hi").catch((error) => error.code);
   }
   @method() insist(id: string) { return this.object("site.User/0/" + id).invoke("note", "hi"); }
+  @method({ http: ["POST"], stateless: true }) async hook(request: Request) {
+    await send(remote<User>("site.User", await request.text())).note("paid");
+  }
   @method({ durable: true }) async hold(text: string) {
     await this.step("first", () => text);
     await this.object("site.User/0/audit").invoke("note", "held");
@@ -59,6 +64,11 @@ const SETTINGS = `spec:
       keys: [{ name: picture, type: File }]
       files: { bucket: pictures, endpoint: "http://127.0.0.1:1", secretRef: { name: key } }
 `;
+/** The class of the guide to webhooks, with a fixed secret. */
+const INVOICE = readBlocks(readFileSync(join(ROOT, "docs/guides/webhooks.md"), "utf8"))
+  .find(({ info }) => info === "invoice.ts")
+  ?.text.replaceAll("shop.", "site.")
+  .replace("process.env.WEBHOOK_SECRET!", '"secret"');
 const SECRET = "a-marked-secret";
 
 type User = Record<"note" | "read" | "forget" | "greet" | "insist", (text?: string) => string> & {
@@ -82,6 +92,7 @@ beforeAll(async () => {
   await writeFiles(folder, {
     "package.json": '{"name":"site"}',
     "user.ts": USER,
+    "invoice.ts": INVOICE ?? "",
     "oaas.yaml": SETTINGS,
   });
   await start();
@@ -141,6 +152,38 @@ it("a call without an idempotency key erases too", async () => {
   await expect(user("dora").read()).rejects.toMatchObject({ code: "ERASED" });
   expect(await oaas("object release User/dora")).toMatchObject({ stdout: "released User/dora\n" });
   expect(await user("dora").read()).toBe("");
+});
+
+it("the log names the erased object and the line of a stateless method's send", async () => {
+  await oaas("object erase User/gone");
+  const hook = await fetch(`${url}/api/class/site.User/http/hook`, {
+    method: "POST",
+    body: "gone",
+  });
+  expect(hook.status).toBe(502);
+  await dev.prints("the send of note to site.User/0/gone was refused: the object was erased");
+  await dev.prints(
+    `user.ts:${USER.split("\n").findIndex((line) => line.includes('("paid")')) + 1}:`,
+  );
+});
+
+it("the guide's webhook notes a payment for an erased invoice once, unless it had arrived", async () => {
+  const invoices = `${url}/api/class/site.Invoice`;
+  const deliver = async (id: string): Promise<number> => {
+    const body = JSON.stringify({ id, invoice: "i-1", cents: 500 });
+    const headers = { "x-signature": createHmac("sha256", "secret").update(body).digest("hex") };
+    return (await fetch(`${invoices}/http/payments`, { method: "POST", headers, body })).status;
+  };
+  const has = (entry: string, text: string) => {
+    const isThere = async () =>
+      (await (await fetch(`${invoices}/objects/${entry}`)).text()) === text;
+    return waitUntil(isThere, { what: `${text} in ${entry}`, deadlineMs: 20_000 });
+  };
+  expect(await deliver("early")).toBe(204);
+  await has("i-1/entries/cents", "500");
+  await oaas("object erase Invoice/i-1");
+  for (const id of ["early", "late", "late"]) expect(await deliver(id)).toBe(204);
+  await has("unmatched/entries/refundsDue", '["late"]');
 });
 
 it("the command waits for a holder, unless it is forced", async () => {

@@ -328,6 +328,10 @@ export class GridWorld implements HostWorld {
     const headers = { [PREFER_HEADER]: "respond-async", [ORIGIN_HEADER]: "queued", ...retrier };
     await this.#call(ref, method, payload, { key, aliases, signal, headers }).catch(
       (cause: unknown) => {
+        if (cause instanceof GrpcFailure && isOfErasure(cause)) {
+          const text = `the send of ${method} to ${ref} was refused: ${cause.message}`;
+          throw new GrpcFailure(cause.status, cause.code, text);
+        }
         // A provider may change the body of an event that it delivers again.
         const isReused = cause instanceof GrpcFailure && cause.code === "KEY_REUSED";
         if (!isReused || isAuthorsKey !== true) throw cause;
