@@ -72,6 +72,27 @@ it("the fan-out of workflows.md makes more calls than one workflow may, each onc
   expect((await oaasTest("mailing.test.ts")).stdout).toContain("1050 mails to 1050");
 }, 120_000);
 
+it("the alarm of classes.md outlasts a bug in its method", async () => {
+  const guide = await readFile(join(ROOT, "docs/guides/classes.md"), "utf8");
+  const source = readBlocks(guide).find(({ info }) => info === "seat.ts")?.text ?? "";
+  const bug = 'expire() {\n if (process.env.BUG) throw new Error("a bug");';
+  const test = `import { TestWorld } from "oaas";
+    import Seat from "./seat.ts";
+    const world = new TestWorld({ "t.Seat": Seat });
+    const seats = ["a", "b", "c"].map((id) => world.object("t.Seat", id));
+    for (const seat of seats) await seat.invoke("reserve");
+    await seats[0].invoke("buy");
+    process.env.BUG = "on";
+    await world.pass(660_000);
+    await seats[1].invoke("buy");
+    delete process.env.BUG;
+    await world.pass(600_000);
+    console.log((await Promise.all(seats.map((seat) => seat.get("state")))).join());`;
+  await writeFile(join(folder, "seat.ts"), source.replace("expire() {", bug));
+  await writeFile(join(folder, "seat.test.ts"), test);
+  expect((await oaasTest("seat.test.ts")).stdout).toContain("sold,sold,free");
+}, 120_000);
+
 it.each([
   ["workflows", "booking", "only an approved booking is confirmed"],
   ["data", "ticket", "unpaid tickets are found by their day"],
