@@ -2,7 +2,7 @@
 //
 // Letters are listed in the order of their deaths, which an earlier retry may have changed. The
 // place of a send in its queue is part of its name, and every release encodes that name in the id.
-// Sources: workloads/odgm/inspect/call-ids.ts, workloads/core/grid/invocations/send-order.ts.
+// Sources: workloads/odgm/invoke/call-ids.ts, workloads/core/grid/invocations/send-order.ts.
 import type { CallSummary } from "#api/workload/oaas/calls/call-inspection.ts";
 
 const NAMED_ID = /^([sd])\d+-[0-9a-f]{8}-([\w-]+)$/;

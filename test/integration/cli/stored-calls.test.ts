@@ -16,7 +16,9 @@ import { link, makeFolder, ROOT, runProgram, writeFiles } from "./project-folder
 
 jest.setTimeout(120_000);
 
-const source = (version: "broken" | "fixed"): string => `import { method, OaaSObject } from "oaas";
+const source = (
+  version: "broken" | "fixed",
+): string => `import { method, OaaSObject, sleep } from "oaas";
 const check = () => { if (${version === "broken"}) throw new Error("\\x1b[2Jprovider down"); };
 export default class Account extends OaaSObject {
   note = "";
@@ -25,6 +27,10 @@ export default class Account extends OaaSObject {
     const receipt = await this.step("charge", () => "charged by ${version}");
     check();
     this.note = receipt;
+  }
+  @method({ workflow: true }) async nap() {
+    for (const name of ["one", "two"]) await sleep(name, { after: 50 });
+    check();
   }
   @method() async tell() { await this.object("bank.Account/0/mail").send("thank", "thanks"); }
   @method() thank(text: string) { check(); this.note = text; }
@@ -104,6 +110,23 @@ function stalledCall(id: string): Promise<CallSummary> {
 async function callsEnd(id: string): Promise<void> {
   await waitUntil(async () => (await callsOf(id)).length === 0, eventually(`the end at ${id}`));
 }
+
+it.each([
+  ["pay", "failing"],
+  ["nap", "failing"],
+  ["tell", "dead"],
+])("the log has the id and the attempts of the listing: %s, %s", async (method, state) => {
+  const id = `logged-${method}`;
+  const path = `/api/class/${cls}/objects/${id}/invokes/${method}/async/first`;
+  await gateway.ask({ method: "PUT", path, isRepeatable: true });
+  const call = await stalledCall(id);
+  const line = new RegExp(`object=${id} .*id=(\\S+) attempt=(\\d+)`, "g");
+  const logged = () => [...dev.output.matchAll(line)].at(-1)?.slice(1) ?? [];
+  await waitUntil(() => Number(logged()[1]) >= call.attempts, eventually("the line of the log"));
+  expect([state, ...logged()]).toEqual([call.state, call.id, String(call.attempts)]);
+  for (const command of ["show", "cancel"]) await calls(`${command} Account/${id} ${logged()[0]}`);
+  for (const letter of await callsOf(id)) await calls(`cancel Account/${id} ${letter.id}`);
+});
 
 it("finds a failing durable call and send, and retries them with the fixed code", async () => {
   const path = `/api/class/${cls}/objects/anna/invokes/pay/async/first`;

@@ -14,7 +14,7 @@ import { DEAD_LETTERS_MAX } from "../events/dispatcher.ts";
 import { noteLetterRemoved } from "../invoke/durable/letter-room.ts";
 import { isSuccessReason } from "../invoke/durable/letter-rules.ts";
 import type { InvocationProposal } from "../shards/invocations.ts";
-import { isCallSummary, placeOf, type Found } from "./call-ids.ts";
+import { isCallSummary, placeOf, type Found } from "../invoke/call-ids.ts";
 import { overflowErrorOf, requeueCommands } from "./overflow.ts";
 import type { LedPartition } from "./partition.ts";
 

@@ -20,7 +20,7 @@ import { DamageGuard } from "../storage/damage-guard.ts";
 import { CodeCheck } from "./check/code-check.ts";
 import { summaryOf } from "./describe.ts";
 import { errorOf } from "./describe-steps.ts";
-import { foundDeadEvent, foundLetter, type Found } from "./call-ids.ts";
+import { foundDeadEvent, foundLetter, type Found } from "../invoke/call-ids.ts";
 import { LETTERS_BYTES_MAX, trimLetters } from "./letter-limits.ts";
 import { FIRST_POSITION, PAGE_WORK_MAX, readPage, workOfBytes } from "./page.ts";
 import { ledPartitionOf, type InspectionHost, type LedPartition } from "./partition.ts";

@@ -8,7 +8,7 @@ import { refuse } from "../base/errors.ts";
 import { callerIn } from "../invoke/function-call.ts";
 import { isProtected } from "../meta/class-settings.ts";
 import type { Inquiry } from "./at-leader.ts";
-import type { Listed } from "./call-ids.ts";
+import type { Listed } from "../invoke/call-ids.ts";
 
 /** Checks one caller's access. It knows only the functions of the classes that are served here. */
 export class ClosedCalls {

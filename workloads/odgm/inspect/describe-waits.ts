@@ -11,7 +11,7 @@ import { findStep } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { scopedKey } from "#workloads/platform/hash/index.ts";
 
-import { linkOf, type Listed } from "./call-ids.ts";
+import { linkOf, type Listed } from "../invoke/call-ids.ts";
 import type { KeptStep } from "./describe-steps.ts";
 
 /** The class of the call that waits. */

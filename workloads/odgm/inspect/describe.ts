@@ -7,7 +7,6 @@ import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_p
 import { parseAttemptReport, type OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import type { CallKind, CallState } from "#api/workload/oaas/calls/call-inspection.ts";
 import { ALARM_NAME_PREFIX } from "#api/workload/oaas/calls/write-limits.ts";
-import { parseStoredError } from "#api/workload/older-texts.ts";
 import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import {
@@ -23,12 +22,13 @@ import {
 import { lastFailureOf } from "../base/last-failure.ts";
 import { failureText } from "../invoke/durable/dead-call.ts";
 import { isSuccessReason } from "../invoke/durable/letter-rules.ts";
+import { attemptsOf, pendingAttemptsOf } from "../invoke/durable/shown-attempts.ts";
 import { storedRequestOf } from "../invoke/durable/stored-request.ts";
 import { restoredOf } from "../shards/restored.ts";
 import type { KeptStep, ReportedFailure } from "./describe-steps.ts";
 import { errorOf, stepsOf, timedStep, valueOf } from "./describe-steps.ts";
 import { waitOf, waitsOf } from "./describe-waits.ts";
-import { callIdOf, isCallSummary, linkOf, objectOf, type Listed } from "./call-ids.ts";
+import { callIdOf, isCallSummary, linkOf, objectOf, type Listed } from "../invoke/call-ids.ts";
 import { overflowErrorOf } from "./overflow.ts";
 import type { LedPartition } from "./partition.ts";
 
@@ -165,9 +165,7 @@ function progressOf(
         found.call.state === "running" && host.durable.runningFingerprint(run) !== undefined;
       // An alarm that is not due can have the `start` of the one that it has replaced.
       const isEarly = fn === SEND_FUNCTION && !isRunning && atMs > host.time.clock.nowMs();
-      // A workflow begins an attempt whenever it resumes, so only its failures count.
-      const ofWorkflow = (lastError?.count ?? 0) + (isRunning ? 1 : 0);
-      const attempts = found.call.workflow === true ? ofWorkflow : isEarly ? 0 : attempt;
+      const attempts = isEarly ? 0 : pendingAttemptsOf(found.call, isRunning);
       const pauseMs = host.queue.pauseMsOf(run);
       const dueAtMs = Math.max(atMs, pauseMs > 0 ? host.time.clock.nowMs() + pauseMs : 0);
       const noted = attempts > (isRunning ? 1 : 0) ? host.failures.lastOf(run) : undefined;
@@ -260,17 +258,4 @@ function finalFailure({ lastError }: Invocation, why: string, atMs: number): Rep
   const isSame =
     lastError !== undefined && (why.startsWith(lastError.why) || lastError.why.startsWith(why));
   return { ...lastFailureOf(why, atMs), report: isSame ? lastError.report : undefined };
-}
-
-/**
- * The attempts to show. Each refusal of a crashed call begins one, so only its runs count: the
- * charged ones, the first crash, and the last run of a call that stores no failure with its end.
- * A durable call is not charged for outages either, and those attempts must show.
- */
-function attemptsOf({ attempt, durable, lastError }: Invocation, hasEnded = false): number {
-  if (lastError === undefined) return attempt;
-  const runs = lastError.count + 1;
-  if (durable === undefined) return Math.min(attempt, runs + Number(hasEnded));
-  const hasCrashed = parseStoredError(lastError.why).code === "CALL_CRASHED";
-  return hasCrashed ? Math.min(attempt, runs) : attempt;
 }

@@ -20,7 +20,7 @@ import { scopedKey } from "#workloads/platform/hash/index.ts";
 import { FailedAttempts } from "../invoke/durable/failed-attempts.ts";
 import type { InvocationProposal } from "../shards/invocations.ts";
 import { countPartition } from "./census.ts";
-import { findCall, findShown, parseCallId } from "./call-ids.ts";
+import { findCall, findShown, parseCallId } from "../invoke/call-ids.ts";
 import { waitsOf } from "./describe-waits.ts";
 import { LETTERS_BYTES_MAX, trimLetters } from "./letter-limits.ts";
 import { FIRST_POSITION, PAGE_WORK_MAX, readPage, type Position } from "./page.ts";

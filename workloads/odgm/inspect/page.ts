@@ -4,7 +4,7 @@ import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import { compareBytes, type StoreItem } from "#workloads/core/grid/store/index.ts";
 
 import { summaryOf } from "./describe.ts";
-import { objectOf, placeOf, type Listed } from "./call-ids.ts";
+import { objectOf, placeOf, type Listed } from "../invoke/call-ids.ts";
 import type { LedPartition } from "./partition.ts";
 import { sectionsOf, type CallFilter, type Section } from "./sections.ts";
 

@@ -23,7 +23,13 @@ import { recordKeyOf, type RecordReader } from "#workloads/core/grid/moves/index
 import type { StoreItem, StoreRange } from "#workloads/core/grid/store/index.ts";
 import { byteText, compareBytes, parseKey, textBytes } from "#workloads/core/grid/store/index.ts";
 
-import { foundDeadEvent, foundLetter, foundPending, type Found, type Listed } from "./call-ids.ts";
+import {
+  foundDeadEvent,
+  foundLetter,
+  foundPending,
+  type Found,
+  type Listed,
+} from "../invoke/call-ids.ts";
 
 /** Which calls are listed. An empty object or function admits all. */
 export interface CallFilter {

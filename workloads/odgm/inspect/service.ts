@@ -33,7 +33,7 @@ import {
   parseCallId,
   placeOfAddress,
   type Found,
-} from "./call-ids.ts";
+} from "../invoke/call-ids.ts";
 import { encodeCursor, parseListRequest } from "./list-request.ts";
 import { FIRST_POSITION, readPage } from "./page.ts";
 import type { InspectionHost, LedPartition } from "./partition.ts";

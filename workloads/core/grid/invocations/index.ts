@@ -1,5 +1,5 @@
 // Public face of the invocations that a partition stores.
-export { runInvocation } from "./state-machine.ts";
+export { runInvocation, withFailure } from "./state-machine.ts";
 export type { CallKey } from "./call-ids.ts";
 export { findByKey, keyOfId, storedIdOf } from "./call-ids.ts";
 export { refusalOfCommit } from "./commits.ts";

@@ -225,7 +225,8 @@ function retry(
   return { kind: "done" };
 }
 
-function withFailure(
+/** The record with this failure as its last error. */
+export function withFailure(
   call: Invocation,
   failure: AttemptFailure | undefined,
   atMs: number,

@@ -6,7 +6,7 @@ import { StoredCallReplaySchema } from "#api/gen/oaas-calls_pb.ts";
 
 import { refuse } from "../../base/errors.ts";
 import { acceptCode, checkOneRevision, endAcceptance } from "../../invoke/durable/accepted-code.ts";
-import type { Found, Listed } from "../call-ids.ts";
+import type { Found, Listed } from "../../invoke/call-ids.ts";
 import { steer } from "../cancel-retry.ts";
 import { summaryOf } from "../describe.ts";
 import type { PartitionPage } from "../page.ts";

@@ -17,6 +17,7 @@ import {
   keyOfId,
   planRevision,
   readSteps,
+  withFailure,
 } from "#workloads/core/grid/invocations/index.ts";
 import { responseStatus } from "#workloads/core/net/rest/index.ts";
 import { crashVerdictOf } from "#workloads/platform/functions/index.ts";
@@ -28,6 +29,7 @@ import { memberClock } from "../../base/member-clock.ts";
 import { erased, isErasedAt } from "../../shards/erasure.ts";
 import { restoreFence } from "../../shards/restored.ts";
 import { mustStayPending } from "./letter-room.ts";
+import { callIdOf } from "../call-ids.ts";
 import { callFunction, type CallFate, type Job } from "../function-call.ts";
 import { durableOwner } from "../sends/call-origin.ts";
 import { isLockConflict } from "../turns/chain.ts";
@@ -42,6 +44,7 @@ import { stillRunning } from "./method-answers.ts";
 import type { BegunAttempt } from "./ordinary-attempt.ts";
 import { attemptJob, effectsOf, endCommand, finishing, openStage } from "./ordinary-attempt.ts";
 import { splitReport, withInvocationId } from "./results.ts";
+import { pendingAttemptsOf } from "./shown-attempts.ts";
 import type { RunningAttempt, Stage } from "./stages.ts";
 import { orphaned, parkedUntilMs, workflowTermsOf } from "./workflow-rules.ts";
 
@@ -264,7 +267,7 @@ export class DurableAttempt implements RunningAttempt {
 
   #fail(failure: Result, blame: Blame): void {
     const { host, call, stored } = this.#begun;
-    const { collection, fn, object } = call;
+    const { fn, object } = call;
     // The clean-up ends the call, so there is no retry to report.
     if (isErasedAt(call, object)) return this.#begun.run.finish(erased("RESULT_ERASED"));
     const failed = {
@@ -282,22 +285,28 @@ export class DurableAttempt implements RunningAttempt {
       return;
     }
     host.failures.note(call, why);
-    host.log.warn("a durable call has failed and will be retried", {
-      collection: collection.name,
-      fn: fn.name,
-      object,
-      id: keyOfId(this.id),
-      attempt: this.number,
-      ...traceFields(call.headers["traceparent"]),
-      why: why.slice(0, LOGGED_MAX),
-    });
     const longestMs = crashVerdictOf(failure) === undefined ? Infinity : CRASH_BACKOFF_MS_MAX;
     const retry = {
       dueMs: Math.min(plan.dueMs, memberClock.nowMs() + longestMs),
       isInterrupted: blame === "platform",
       failure: this.#failureOf(why, blame === "function"),
     };
+    this.#logFailure(why, retry.failure);
     this.#retry(retry, refuse("FUNCTION_UNAVAILABLE", why));
+  }
+
+  /** Logs the id and the attempts that a listing shows once the failure is stored. */
+  #logFailure(why: string, failure: AttemptFailure | undefined): void {
+    const { host, call, stored } = this.#begun;
+    host.log.warn("a durable call has failed and will be retried", {
+      collection: call.collection.name,
+      fn: call.fn.name,
+      object: call.object,
+      id: callIdOf({ kind: "pending", id: this.id, call: stored }, call.shard.partition),
+      attempt: pendingAttemptsOf(withFailure(stored, failure, 0)),
+      ...traceFields(call.headers["traceparent"]),
+      why: why.slice(0, LOGGED_MAX),
+    });
   }
 
   /** Ends the call with its last failure as the result. */

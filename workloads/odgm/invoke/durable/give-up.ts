@@ -23,11 +23,13 @@ import { memberClock } from "../../base/member-clock.ts";
 import type { ServedCollection } from "../../member/collection.ts";
 import type { InvocationProposal, ShardInvocations } from "../../shards/invocations.ts";
 import type { Shard } from "../../shards/shard.ts";
+import { callIdOf, foundLetter } from "../call-ids.ts";
 import type { CallingHost } from "../function-call.ts";
 import { KEY_OPTION } from "../inner/send.ts";
 import { deadCallCommand, failureText, LOGGED_MAX } from "./dead-call.ts";
 import type { FailedAttempts } from "./failed-attempts.ts";
 import { isSuccessReason } from "./letter-rules.ts";
+import { attemptsOf } from "./shown-attempts.ts";
 import { storedRequestOf } from "./stored-request.ts";
 
 /** The retry policy for a dead letter that a full log has refused. */
@@ -85,9 +87,10 @@ export function giveUp(
   };
   const onEnded: Done = (outcome) => {
     if (!(outcome instanceof GrpcFailure) && outcome.kind === "done") {
+      const shown = { ...fields, ...listedAs(call, letterIdOf(id, at.object, letter.diedAtMs)) };
       if (isSuccessReason(letter.why))
-        log.warn("a call has stored its changes, and left a dead letter for skipped steps", fields);
-      else log.error("a call was given up and stored as a dead letter", fields);
+        log.warn("a call has stored its changes, and left a dead letter for skipped steps", shown);
+      else log.error("a call was given up and stored as a dead letter", shown);
       failures.note(call, letter.why);
       events.deadCallStored(collection.name, shard, summary.length > 0);
     }
@@ -107,6 +110,13 @@ export function giveUp(
     { end, letter: letterCommand(dead, letter.shortRequest, letter.diedAtMs), warn },
     onEnded,
   );
+}
+
+/** The id and the attempts with which a dead letter is listed; undefined if it is not stored. */
+function listedAs({ shard, invocations }: DyingCall, letter: string) {
+  const found = foundLetter(invocations.reader, letter, memberClock.nowMs());
+  if (found?.kind !== "letter") return undefined;
+  return { id: callIdOf(found, shard.partition), attempt: attemptsOf(found.dead.call, true) };
 }
 
 interface SeparateLetter {
