@@ -9,19 +9,12 @@ import { parseTables } from "#workloads/core/grid/entries/index.ts";
 import { compareBytes, tableOf, type ObjectWrite } from "#workloads/core/grid/store/index.ts";
 
 import { readValue, type ObjectSource } from "./objects.ts";
+import type { RowEdit } from "./shard.ts";
 
 /** The tables whose last edit a shard remembers. */
 export const EDITED_TABLES_MAX = 1_024;
 
 const NO_KEYS: readonly string[] = [];
-
-/** The last edit of a table. It is the same on all replicas that have applied it. */
-export interface RowEdit {
-  /** The entry of a row that the write has changed. */
-  readonly key: string;
-  /** The object's version after the write. */
-  readonly version: number;
-}
 
 /**
  * The entry of one changed row for each table whose checksum the write leaves as it is. `before`

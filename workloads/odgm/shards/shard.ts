@@ -20,7 +20,6 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 import type { DamageGuard } from "../storage/damage-guard.ts";
 import type { WriteHold } from "../storage/write-hold.ts";
 import type { ShardInvocations } from "./invocations.ts";
-import type { RowEdits } from "./row-edits.ts";
 import type { ShardEvents } from "./shard-events.ts";
 import type { ChangeListener, ShardSlots, SlotPlaces } from "./slots.ts";
 
@@ -124,6 +123,14 @@ export interface ShardIndexes {
   listen(listener: IndexListener | undefined): void;
 }
 
+/** An edit of a table that has left its checksum as it is. All replicas note the same one. */
+export interface RowEdit {
+  /** The entry of a row that the write has changed. */
+  readonly key: string;
+  /** The object's version after the write. */
+  readonly version: number;
+}
+
 /** One page of a listing of entries. */
 export type ValuesPage = Omit<PageOf, "has"> & Pick<EntryBounds, "start" | "end" | "reverse">;
 
@@ -156,7 +163,7 @@ export interface Shard {
   /** Absent on shards with several writers. */
   readonly hold?: WriteHold;
   /** Absent on shards with several writers. */
-  readonly rowEdits?: Pick<RowEdits, "lastOf">;
+  readonly rowEdits?: { lastOf(id: string, table: string): RowEdit | undefined };
   /** Present if the shard honors `WriteTerms.conditions`; no other may be given such a write. */
   readonly checksConditions?: true;
   /** False while a Raft leader refuses growth. Other shards depend on `Member.mayGrow`. */

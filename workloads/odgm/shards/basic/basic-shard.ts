@@ -5,7 +5,6 @@ import type { ConversionState } from "#api/gen/oaas-admin_pb.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/call-metadata/index.ts";
 import { entriesBefore, hasTriggers } from "#workloads/core/grid/events/index.ts";
 import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
-import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type {
   ObjectReader,
   ObjectRecord,
@@ -24,19 +23,12 @@ import { refuse } from "../../base/errors.ts";
 import { memberClock } from "../../base/member-clock.ts";
 import type { CommitMember, Committer } from "../../storage/committer.ts";
 import { erased } from "../erasure.ts";
-import { dueBatch, timedSource } from "../expiry.ts";
+import { dueBatch } from "../expiry.ts";
 import { tokenStale, versionsAt } from "../invocations.ts";
 import { listObjects } from "../listing.ts";
 import { LocalEvents, type EventWrite } from "../local-events.ts";
 import type { ObjectSource } from "../objects.ts";
-import {
-  keepChange,
-  listValues,
-  objectReader,
-  readMerged,
-  readObject,
-  readValue,
-} from "../objects.ts";
+import { listValues, objectReader, readMerged, readObject, readValue } from "../objects.ts";
 import type { Purge } from "../purge.ts";
 import { editedRowsOf, RowEdits } from "../row-edits.ts";
 import type {
@@ -57,7 +49,6 @@ import { BasicInvocations } from "./basic-invocations.ts";
 import { basicPurge } from "./basic-purge.ts";
 import type { PendingObject } from "./basic-records.ts";
 import {
-  changesOf,
   encodeChange,
   encodeCounters,
   forgetDurable,
@@ -67,7 +58,7 @@ import {
   remember,
 } from "./basic-records.ts";
 import { BasicSlots } from "./basic-slots.ts";
-import { sourceOf } from "./basic-source.ts";
+import { sourceOf, withPending } from "./basic-source.ts";
 import { ExclusiveTokens } from "./exclusive.ts";
 import { BasicFormat, FormatGate } from "./format-gate.ts";
 import { HeldCommitter } from "./held-committer.ts";
@@ -589,8 +580,6 @@ export class BasicShard implements Shard, CommitMember {
 
   /** The records with the newest state of this one object. */
   #newestState(id: string): ObjectSource {
-    const state = new RecordLayer(this.#source);
-    for (const change of changesOf(id, this.#pending.get(id))) keepChange(change, state);
-    return timedSource({ state }, this.#source);
+    return withPending(this.#source, id, this.#pending.get(id));
   }
 }

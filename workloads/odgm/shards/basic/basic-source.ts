@@ -1,8 +1,11 @@
-import { AHEAD_MS_MAX } from "#workloads/core/grid/invocations/index.ts";
+// The states from which a Basic shard reads: the durable one, and the newest one of an object.
+import { AHEAD_MS_MAX, RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type { Store } from "#workloads/core/grid/store/index.ts";
 
 import { memberClock } from "../../base/member-clock.ts";
-import type { ObjectSource } from "../objects.ts";
+import { timedSource } from "../expiry.ts";
+import { keepChange, type ObjectSource } from "../objects.ts";
+import { changesOf, type PendingObject } from "./basic-records.ts";
 
 /** A Basic shard's durable records, read at the time of the wall clock. */
 export function sourceOf(store: Store, number: number): ObjectSource {
@@ -19,4 +22,15 @@ export function sourceOf(store: Store, number: number): ObjectSource {
       return newestMs;
     },
   };
+}
+
+/** The durable records, with the pending changes of this one object. */
+export function withPending(
+  durable: ObjectSource,
+  id: string,
+  pending: PendingObject | undefined,
+): ObjectSource {
+  const state = new RecordLayer(durable);
+  for (const change of changesOf(id, pending)) keepChange(change, state);
+  return timedSource({ state }, durable);
 }
