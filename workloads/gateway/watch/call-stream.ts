@@ -43,6 +43,8 @@ const POLL_AGAIN_MS = 250;
 /** The time in which the last chunks must come, before the result is sent without them. */
 const LAST_POLL_MS = 2_000;
 const CURSOR = /^[\w.]{0,64}$/;
+/** The heartbeat of a call that may not be stored yet. */
+const CALLING = Buffer.from(": calling\n\n");
 
 type Page = Pick<ReadStreamResponse, "events" | "hasEnded">;
 
@@ -112,7 +114,9 @@ export class CallStream {
     const isBusy = this.#stream?.isBusy === true;
     if (clock.nowMs() >= (call.pass?.outside?.expiresAtMs ?? Infinity)) this.#refuse(TOKEN_EXPIRED);
     else if (isBusy && quietMs >= UNREAD_MS_MAX && this.#end()) this.#stream?.abort();
-    else if (!isBusy && quietMs >= HEARTBEAT_MS) this.#write(HEARTBEAT);
+    else if (!isBusy && quietMs >= HEARTBEAT_MS) {
+      this.#write(this.#state === "calling" ? CALLING : HEARTBEAT);
+    }
     if (this.#state === "ended" || nowMs < this.#checkAtMs) return;
     this.#checkAtMs = Infinity;
     const onChecked = (admission: Admission): void => {
@@ -142,8 +146,8 @@ export class CallStream {
 
   #onAnswer(response: InvocationResponse): void {
     this.#state = isAcceptance(response) ? "stored" : response;
-    // An open stream tells the client that its call is stored.
-    if (this.#state === "stored" && this.#stream === undefined) this.#write(HEARTBEAT);
+    // An empty comment tells the client that its call is stored.
+    if (this.#state === "stored") this.#write(HEARTBEAT);
     this.#cancelPoll?.();
     this.#poll();
   }

@@ -270,6 +270,19 @@ describe("a feed", () => {
     expect(rowsOf(client)).toEqual(["reset", "secret"]);
   });
 
+  it("tells its client while the method cannot run", async () => {
+    const stage = new Stage("feed");
+    const client = stage.follow("anna");
+    await stage.pass(GRANT_MS);
+    stage.outage = "NO_LEADER";
+    stage.push("one");
+    await stage.pass(2 * GRANT_MS);
+    expect(client.text.match(/^: .*/gm)).toEqual([": paused NO_LEADER"]);
+    stage.outage = undefined;
+    await stage.pass(2 * GRANT_MS);
+    expect(client.text.match(/^: .*/gm)).toEqual([": paused NO_LEADER", ": resumed"]);
+  });
+
   it("outlasts an election, and asks for a retry at an older data pod", async () => {
     const stage = new Stage("feed");
     const client = stage.follow("anna");

@@ -72,6 +72,8 @@ export class Watcher {
   #seenVersion: number | undefined;
   /** Set when a result or a run is skipped; reset when the watcher has asked for a new run. */
   #hasMissed = false;
+  /** Whether the client was last told that the method cannot run. */
+  #isPaused = false;
   #isEnded = false;
 
   constructor(
@@ -123,7 +125,9 @@ export class Watcher {
 
   /** Sends the outcome of a run, unless the client already has it or a newer one. */
   offer({ answer, version, isPassing }: RunOutcome, leader: LeaderVersions, startedAtMs = 0): void {
-    if (this.#isEnded || (isPassing && this.isOpen)) return;
+    if (this.#isEnded) return;
+    this.#tellPause(isPassing && answer.kind === "failure" ? answer.fault.code : undefined);
+    if (isPassing && this.isOpen) return;
     if (this.lease !== undefined && answer.kind === "result") {
       this.lease.renew(answer.grant, startedAtMs);
       return;
@@ -241,6 +245,16 @@ export class Watcher {
     this.#digest = digest;
     this.#write(this.#stream, event);
     this.#host.observer.sent();
+  }
+
+  /** A comment, because a client of an earlier release could take an event for a result. */
+  #tellPause(code: string | undefined): void {
+    if (this.#stream === undefined || this.#isPaused === (code !== undefined)) return;
+    this.#isPaused = code !== undefined;
+    this.#write(
+      this.#stream,
+      Buffer.from(this.#isPaused ? `: paused ${code}\n\n` : ": resumed\n\n"),
+    );
   }
 
   #write(stream: ResponseStream, bytes: Uint8Array): void {

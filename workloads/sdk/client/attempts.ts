@@ -14,7 +14,8 @@ const PASSING = /^(NETWORK|OUTCOME_UNKNOWN|TIMEOUT|HTTP_50[234]|TOKEN_FAILED)$/;
 const NOT_STARTED = /^(RATE_LIMITED|FUNCTION_BUSY|TOKEN_FAILED)$/;
 /** The attempts that are sent beside silent ones. Each waits twice as long as the last. */
 const SILENCES_MAX = 4;
-/** The longest time of a request in a gateway. */
+/** The longest time of a class's method with the wait for its turn, and that of any request. */
+const METHOD_MS_MAX = 930_000;
 const REQUEST_MS_MAX = 3_600_000;
 const SILENT: Fault = { status: 0, code: "NETWORK", message: "the call has got no answer" };
 
@@ -55,24 +56,28 @@ export async function withRetries(
       const isSlow = fault === SILENT && silent.length <= SILENCES_MAX && retryMs > 0;
       const limitMs = isSlow ? Infinity : patienceMs;
       if (await recovery.retry(fault, mayRetry(request, fault), signal, limitMs)) continue;
-      // A token can expire while its method runs. No retry follows, so later calls may pass.
-      const isShutOut = silent.length > 0 && isRefusal(fault) && !isTemporary(fault);
+      // A token can expire while its method runs.
+      const isShutOut = silent.length > 0 && (fault.status === 401 || fault.status === 403);
       if (!isShutOut && fault !== SILENT) return outcome;
-      if (isShutOut) recovery.leave();
-      const late = await within(REQUEST_MS_MAX, signal, Promise.race(silent));
+      const late = await within(
+        isShutOut ? METHOD_MS_MAX : REQUEST_MS_MAX,
+        signal,
+        Promise.race(silent),
+      );
       signal.throwIfAborted();
       return late ?? outcome;
     }
   };
   retries.noteCall();
   try {
-    return await new Promise<Outcome>((resolve, reject) => {
+    const outcome = await new Promise<Outcome>((resolve, reject) => {
       finish = resolve;
       attempts().then(resolve, reject);
     });
+    if (outcome.kind === "answer") recovery.progress();
+    return outcome;
   } finally {
     if (silent.length > 0) stage.abort();
-    recovery.progress();
   }
 }
 

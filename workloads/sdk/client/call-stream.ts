@@ -4,17 +4,14 @@ import type { EventSourceMessage } from "eventsource-parser";
 
 import { afterReset, type Reset } from "#api/workload/oaas/calls/streams.ts";
 
-import { isTemporary } from "./attempts.ts";
-import { interruptCall, randomKey, withKey, type LastingRequest } from "./call.ts";
+import { isTemporary, withRetries } from "./attempts.ts";
+import { interruptCall, randomKey, resultPathOf, withKey, type LastingRequest } from "./call.ts";
 import { CallError, faultOf, type Fault } from "./errors.ts";
 import { valuesOf } from "./events.ts";
 import { parseTyped, resumed, type Gateway } from "./gateway.ts";
 import { pause } from "./pause.ts";
-import { Recovery } from "./recovery.ts";
+import { FORGOTTEN, Recovery } from "./recovery.ts";
 import type { CallOptions, CallStream, StreamOptions } from "./remote.ts";
-
-/** How long a call that has begun outlasts the network. Its key is remembered twice as long. */
-const OFFLINE_MS = 1_800_000;
 
 interface Chunk {
   readonly step: string;
@@ -33,9 +30,9 @@ export class FollowedCall implements CallStream<unknown, unknown> {
   /** The chunks that are not withdrawn. They are kept only for `onReset`. */
   #chunks: Chunk[] = [];
   #cursor = "";
-  /** Lasts across reads, so that the call is never sent as another caller. */
-  readonly #recovery: Recovery;
-  /** Set once the gateway has opened a stream. */
+  /** That of the newest read. The next one continues it, so the call keeps its caller. */
+  #recovery: Recovery;
+  /** Set once the method runs, or the call is stored. */
   #hasBegun = false;
   /** True from the first read until an event shows that the call has begun, or the read ends. */
   #isStarting = false;
@@ -75,7 +72,7 @@ export class FollowedCall implements CallStream<unknown, unknown> {
 
   /** Reads until the result, and yields the chunks if they are wanted. */
   async *#follow(wantsChunks: boolean): AsyncGenerator<unknown, void> {
-    const [gateway, recovery] = [this.#gateway, this.#recovery];
+    const [gateway, recovery] = [this.#gateway, (this.#recovery = this.#recovery.fork())];
     const { retryMs } = gateway.session;
     this.#isStarting = this.#cursor === "";
     if (!this.#hasBegun) recovery.enter(this.#request.objectPath);
@@ -84,15 +81,23 @@ export class FollowedCall implements CallStream<unknown, unknown> {
         const { signal } = recovery.begin();
         const request = withKey(resumed(this.#request, this.#cursor), this.id);
         const end = yield* valuesOf(gateway, request, { recovery, signal }, (events) =>
-          this.#read(events, wantsChunks),
+          this.#read(events, wantsChunks, recovery),
         );
         if ("result" in end) {
           this.#end = end;
           return;
         }
+        if (end === FORGOTTEN) {
+          await this.#confirmKey(recovery);
+          continue;
+        }
         const isOffline = this.#hasBegun && end.status === 0 && retryMs > 0;
-        const patienceMs = Math.max(retryMs, isOffline ? OFFLINE_MS : 0);
-        const goesOn = await recovery.retry(end, isTemporary(end), signal, patienceMs);
+        const goesOn = await recovery.retry(
+          end,
+          isTemporary(end),
+          signal,
+          isOffline ? Infinity : retryMs,
+        );
         signal.throwIfAborted();
         if (!goesOn) throw recovery.errorOf(end);
       }
@@ -102,19 +107,32 @@ export class FollowedCall implements CallStream<unknown, unknown> {
     }
   }
 
+  /** Throws unless the data pod still knows the call, so that resuming does not run it again. */
+  async #confirmKey(recovery: Recovery): Promise<void> {
+    const path = resultPathOf(this.#request, this.id);
+    const request = { method: "GET", path, headers: {} } as const;
+    const outcome = await withRetries(this.#gateway, request, recovery, Infinity);
+    if (outcome.kind === "fault") throw recovery.errorOf(outcome.fault);
+  }
+
   *#read(
     events: readonly EventSourceMessage[],
     wantsChunks: boolean,
+    recovery: Recovery,
   ): Generator<unknown, End | undefined> {
-    const recovery = this.#recovery;
     recovery.mayHaveRun = true;
     // A gateway that only reports an error has made no progress.
-    if (events[0]?.event !== "error") {
+    if (events[0]?.event !== "error") recovery.progress();
+    // An empty comment, which is no event, says that the call is stored.
+    if (
+      events.length === 0 ||
+      events.some(({ event }) => event !== "error" && event !== "calling")
+    ) {
       this.#hasBegun = true;
       recovery.leave();
-      recovery.progress();
     }
     for (const { event, id, data } of events) {
+      if (event === "calling") continue;
       if (event === "result") return { result: parseTyped(data) };
       if (event === "error") return faultOfEvent(data);
       this.#cursor = id ?? this.#cursor;

@@ -83,14 +83,19 @@ export function startCall(
   });
 }
 
+/** The path of the result of the call with this key. */
+export function resultPathOf({ resultsPath }: LastingRequest, key: string): string {
+  return `${resultsPath}/async/${segment(key, "idempotency key")}`;
+}
+
 /** Interrupts the call with this key. A call is interrupted only once, so retries are safe. */
 export async function interruptCall(
   transport: Transport,
-  { resultsPath }: LastingRequest,
+  started: LastingRequest,
   key: string,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const path = `${resultsPath}/async/${segment(key, "idempotency key")}/interrupt`;
+  const path = `${resultPathOf(started, key)}/interrupt`;
   const request = { method: "POST", path, headers: {} } as const;
   await recovering(transport, signal, undefined, (one) => exchange(transport, request, one));
 }

@@ -56,7 +56,10 @@ export async function* valuesOf<Value, End>(
   }
 }
 
-/** Yields the events of each chunk together. Throws when the connection ends or stays silent. */
+/**
+ * Yields the events of each chunk together, among them the comments that have a text. Throws
+ * when the connection ends or stays silent.
+ */
 async function* eventsOf(
   answer: Promise<Response>,
   signal: AbortSignal,
@@ -74,7 +77,13 @@ async function* eventsOf(
     return { status, code: "DECODE_ERROR", message };
   }
   const events: EventSourceMessage[] = [];
-  const parser = createParser({ onEvent: (event) => void events.push(event) });
+  const parser = createParser({
+    onEvent: (event) => void events.push(event),
+    onComment: (text) => {
+      const [event = "", data = ""] = text.split(" ");
+      if (/^(paused|resumed|calling)$/.test(event)) events.push({ event, data });
+    },
+  });
   const reader = (body as ReadableStream<Uint8Array>).getReader();
   const decoder = new TextDecoder();
   for (;;) {

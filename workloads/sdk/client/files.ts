@@ -98,7 +98,8 @@ export function remoteFilesOf(gateway: Gateway, path: string): RemoteFiles {
       const request = { method: "POST", path: pathOf("files", key), headers, body } as const;
       await recovering(gateway, signal, path, async (recovery) => {
         const to = JSON.parse(await exchange(gateway, request, recovery)) as Upload;
-        await set(key, await upload(to, file, { signal, fetch: gateway.fetch }), recovery);
+        const options = { signal: recovery.begin().signal, fetch: gateway.fetch };
+        await set(key, await upload(to, file, options), recovery);
       });
     },
     url: async (key, { signal } = {}) => {

@@ -3,19 +3,21 @@
 // A call that has failed holds back the later ones until it has ended or is stored. A call that was
 // held back does the same, so what a user does during an outage takes effect in order.
 
-/** The calls that may end after a failure before new ones go out together again. */
-const DRAIN_MAX = 1_000;
-/** More open calls on one object are concurrent callers, which would starve one at a time. */
+/** More calls within a second come from concurrent callers, which would starve one at a time. */
 const CROWD = 100;
 
 /** The open calls on one object. */
 export interface Line {
-  /** The calls that hold back later ones, oldest first. */
-  readonly holders: Place[];
+  /** The newest of the holders, which are the calls that later ones wait for. */
+  last?: Place | undefined;
   entered: number;
   left: number;
-  /** The value of `left` at the last failure. */
-  leftAtFailure: number;
+  /** When the present second has begun, and the value of `entered` then. */
+  second: readonly [atMs: number, entered: number];
+  /** Set by too many calls in a second, and never reset. */
+  isCrowded: boolean;
+  /** How many more calls may join the backlog. A failure sets Infinity, until a holder leaves. */
+  room: number;
 }
 
 /** The place of one call. */
@@ -27,13 +29,19 @@ export class Place {
   /** Set when the call begins to hold, and resolved when it leaves. */
   #held: Promise<void> | undefined;
   #release: (() => void) | undefined;
+  /** The holders next to this one. */
+  #earlier: Place | undefined;
+  #later: Place | undefined;
 
   constructor(lines: Map<string, Line>, path: string, isStrict: boolean) {
-    this.#lines = lines;
-    this.#path = path;
-    this.#line = lines.get(path) ?? { holders: [], entered: 0, left: 0, leftAtFailure: 0 };
-    lines.set(path, this.#line);
-    this.#number = this.#line.entered += 1;
+    const nowMs = performance.now();
+    const empty: Line = { entered: 0, left: 0, second: [nowMs, 0], isCrowded: false, room: 0 };
+    const line = lines.get(path) ?? empty;
+    lines.set(path, line);
+    [this.#lines, this.#path, this.#line] = [lines, path, line];
+    if (nowMs - line.second[0] >= 1_000) line.second = [nowMs, line.entered];
+    this.#number = line.entered += 1;
+    line.isCrowded ||= line.entered - line.second[1] > CROWD;
     if (isStrict) this.#hold();
     else void this.turn(true);
   }
@@ -44,24 +52,27 @@ export class Place {
 
   /** Undefined if the call may be sent. Otherwise ask again when the promise has resolved. */
   turn(isUnsent: boolean): Promise<void> | undefined {
-    const { holders, left, leftAtFailure } = this.#line;
-    if (holders.length === 0 || (holders[0] as Place).#number >= this.#number) return undefined;
-    if (isUnsent && left - leftAtFailure < DRAIN_MAX) this.#hold();
-    return (holders[this.#indexBefore()] as Place).#held;
+    const line = this.#line;
+    const earlier = this.holds ? this.#earlier : this.#neighbors()[0];
+    if (earlier === undefined) return undefined;
+    if (isUnsent && !this.holds && !line.isCrowded && (line.room -= 1) >= 0) this.#hold();
+    return earlier.#held;
   }
 
-  /** Notes that the call is delayed. If `isLoad`, the number of calls may be the cause. */
-  fail(isLoad: boolean): void {
-    const line = this.#line;
-    if (isLoad && line.entered - line.left > CROWD) return;
-    line.leftAtFailure = line.left;
+  /** Notes that the call will be retried. */
+  fail(): void {
+    if (this.#line.isCrowded) return;
+    this.#line.room = Infinity;
     this.#hold();
   }
 
   /** Call it once, when the call has ended or is stored. */
   leave(): void {
     const line = this.#line;
-    if (this.holds) line.holders.splice(line.holders.indexOf(this), 1);
+    if (this.holds) {
+      this.#link(this.#earlier, this.#later);
+      if (line.room === Infinity) line.room = line.entered - line.left + CROWD;
+    }
     this.#release?.();
     if ((line.left += 1) === line.entered) this.#lines.delete(this.#path);
   }
@@ -69,10 +80,23 @@ export class Place {
   #hold(): void {
     if (this.holds) return;
     this.#held = new Promise((resolve) => (this.#release = resolve));
-    this.#line.holders.splice(this.#indexBefore() + 1, 0, this);
+    const [earlier, later] = this.#neighbors();
+    this.#link(earlier, this);
+    this.#link(this, later);
   }
 
-  #indexBefore(): number {
-    return this.#line.holders.findLastIndex((other) => other.#number < this.#number);
+  #link(earlier: Place | undefined, later: Place | undefined): void {
+    if (earlier !== undefined) earlier.#later = later;
+    if (later === undefined) this.#line.last = earlier;
+    else later.#earlier = earlier;
+  }
+
+  /** The holders before and after a call that is none. */
+  #neighbors(): readonly (Place | undefined)[] {
+    let [earlier, later]: (Place | undefined)[] = [this.#line.last];
+    while (earlier !== undefined && earlier.#number > this.#number) {
+      [earlier, later] = [earlier.#earlier, earlier];
+    }
+    return [earlier, later];
   }
 }

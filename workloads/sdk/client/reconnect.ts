@@ -4,7 +4,10 @@ import type { EventSourceMessage } from "eventsource-parser";
 import type { Fault } from "./errors.ts";
 import { valuesOf } from "./events.ts";
 import type { Gateway, GatewayRequest } from "./gateway.ts";
+import { pause } from "./pause.ts";
 import type { Recovery } from "./recovery.ts";
+
+const PAUSED = "the gateway cannot run the method at present";
 
 /** A stream of events that outlasts its connections. */
 export interface Subscription<Value> {
@@ -26,16 +29,25 @@ export async function* subscribe<Value>(
 ): AsyncGenerator<Value, void> {
   /** Set by the first event. Until then the address may be wrong, so the retries end. */
   let hasWorked = false;
+  /** The code of the fault for which the gateway has paused this connection; else empty. */
+  let pausedBy = "";
+  /** The restarts since the last event. A program may sign out again at each refusal. */
+  let restarts = 0;
   function* reader(events: readonly EventSourceMessage[]): Generator<Value, Fault | undefined> {
     const error = events.find(({ event }) => event === "error");
     if (events[0] !== error) {
-      hasWorked = true;
-      recovery.progress();
-      yield* read(events);
+      [hasWorked, restarts] = [true, 0];
+      const before = pausedBy;
+      pausedBy =
+        events.findLast(({ event = "" }) => /^(paused|resumed)$/.test(event))?.data ?? pausedBy;
+      if (before === "" || pausedBy === "") recovery.progress();
     }
+    if (pausedBy !== "") recovery.doubt({ status: 503, code: pausedBy, message: PAUSED });
+    yield* read(events);
     return error && (JSON.parse(error.data) as Fault);
   }
   async function* attempt(signal: AbortSignal): AsyncGenerator<Value, void> {
+    pausedBy = "";
     try {
       const fault = yield* valuesOf(gateway, request(), { recovery, signal }, reader);
       onFault?.(fault);
@@ -53,7 +65,12 @@ export async function* subscribe<Value>(
     }
   }
   try {
-    while (!recovery.isOver) yield* attempt(recovery.begin().signal);
+    while (!recovery.isOver) {
+      const { signal } = recovery.begin();
+      yield* attempt(signal);
+      if (signal.aborted && (restarts += 1) > 1)
+        await pause(restarts - 2, 0, recovery.begin().signal);
+    }
   } finally {
     recovery.end();
   }

@@ -18,6 +18,7 @@ interface Sent {
   readonly signal: AbortSignal;
   answer(status?: number, headers?: Record<string, string>, body?: string): void;
   lose(): void;
+  comment(text: string): void;
   event(name: string, data: unknown, id?: string): void;
 }
 
@@ -31,6 +32,13 @@ function setUp(options: Partial<ConnectOptions> = {}, serve?: (sent: Sent) => vo
   const fetch = (url: unknown, init?: RequestInit): Promise<Response> =>
     new Promise((resolve, reject) => {
       let events: ReadableStreamDefaultController<Uint8Array> | undefined;
+      const write = (text: string): void => {
+        if (events === undefined) {
+          const body = new ReadableStream<Uint8Array>({ start: (own) => void (events = own) });
+          resolve(new Response(body, { headers: { "content-type": "text/event-stream" } }));
+        }
+        events?.enqueue(Buffer.from(text));
+      };
       const request: Sent = {
         url: String(url),
         body: String(init?.body),
@@ -41,15 +49,9 @@ function setUp(options: Partial<ConnectOptions> = {}, serve?: (sent: Sent) => vo
             new Response(body, { status, headers: { "x-oprc-invocation-id": "i", ...headers } }),
           ),
         lose: () => (events ? events.error(new Error("lost")) : reject(new Error("lost"))),
-        event: (name, data, id = "") => {
-          if (events === undefined) {
-            const body = new ReadableStream<Uint8Array>({ start: (own) => void (events = own) });
-            resolve(new Response(body, { headers: { "content-type": "text/event-stream" } }));
-          }
-          events?.enqueue(
-            Buffer.from(`event: ${name}\nid: ${id}\ndata: ${JSON.stringify(data)}\n\n`),
-          );
-        },
+        comment: (text) => write(`: ${text}\n\n`),
+        event: (name, data, id = "") =>
+          write(`event: ${name}\nid: ${id}\ndata: ${JSON.stringify(data)}\n\n`),
       };
       sent.push(request);
       serve?.(request);
@@ -132,10 +134,35 @@ describe("the order of calls", () => {
     const callers = Array.from({ length: 20 }, () => endOf(caller()));
     await pass(100);
     server.isUp = true;
-    await pass(35_000);
+    await pass(6_000);
     expect(server.open).toBe(20);
     client.close();
     await Promise.all(callers);
+  });
+
+  it("does not hold up a busy program for one lost request", async () => {
+    const { server, serve } = textServer();
+    const { note } = setUp({}, serve);
+    for (let call = 0; call < 2_000; call += 1) {
+      server.isUp = call !== 500;
+      void note.set("x");
+      await pass(2);
+    }
+    await pass(200);
+    expect(server.stored).toHaveLength(2_000);
+  });
+
+  it("keeps the place of a stream until its call is stored", async () => {
+    const { note, sent } = setUp({ ordered: true });
+    void stream(note).set("a").result();
+    void note.set("b");
+    await pass(15_000);
+    sent[0]?.comment("calling");
+    await pass(15_000);
+    expect(sent).toHaveLength(1);
+    sent[0]?.comment("");
+    await pass(10);
+    expect(sent).toHaveLength(2);
   });
 
   it("does not count the wait behind other calls against retryMs", async () => {
@@ -221,6 +248,35 @@ describe("a call", () => {
     expect(await call).toBe("done");
   });
 
+  it("is not repeated after a sleep in which its key may have been forgotten", async () => {
+    const { note, sent } = setUp();
+    const call = endOf(note.set("a"));
+    await pass(10);
+    jest.setSystemTime(Date.now() + 8 * 3_600_000);
+    sent[0]?.lose();
+    await pass(1_000);
+    expect([await call, sent.length]).toMatchObject([{ code: "OUTCOME_UNKNOWN" }, 1]);
+  });
+
+  it.each([
+    [202, "resumed", 3],
+    [404, { code: "OUTCOME_UNKNOWN" }, 2],
+  ])("as a stream asks for its result after such a sleep: %i", async (status, want, requests) => {
+    const { note, sent, last } = setUp();
+    const call = endOf(stream(note).set("a").result());
+    await pass(10);
+    last().comment("");
+    await pass(10);
+    jest.setSystemTime(Date.now() + 8 * 3_600_000);
+    last().lose();
+    await pass(1_000);
+    expect(last().url).toContain("/results/set/async/");
+    last().answer(status);
+    await pass(10);
+    sent[2]?.event("result", { value: "resumed" });
+    expect([await call, sent.length]).toMatchObject([want, requests]);
+  });
+
   it("rejects with the error of a token function that keeps failing", async () => {
     const error = new Error("signed out");
     const { note, sent } = setUp({ token: () => Promise.reject(error) });
@@ -255,6 +311,20 @@ describe("a subscription", () => {
     expect(seen.join(" ")).toBe(
       "live 0 failed live 1 failed live 2 retrying live 3 retrying live 4",
     );
+  });
+
+  it("is not live while the gateway has paused it", async () => {
+    const { note, last } = setUp();
+    const { seen } = follow((options) => watch(note).read(undefined, options));
+    await pass(10);
+    last().event("result", { value: 1 });
+    last().comment("paused SYSTEM_ERROR");
+    await pass(2_000);
+    last().event("result", { value: 2 });
+    await pass(2_000);
+    last().comment("resumed");
+    await pass(10);
+    expect(seen).toEqual(["live", 1, "failed", 2, "failed", "live"]);
   });
 
   it("does not report a reconnection that is quick", async () => {
@@ -295,9 +365,9 @@ describe("a change of the caller", () => {
     const token = jest.fn(() => Promise.resolve(tokenOf("anna")));
     const { note, sent } = setUp({ token }, (request) => request.answer());
     await note.set("first");
-    token.mockReturnValue(new Promise((resolve) => setTimeout(resolve, 5_000, tokenOf("ben"))));
+    token.mockReturnValue(new Promise((resolve) => setTimeout(resolve, 8_000, tokenOf("ben"))));
     const call = endOf(note.set("late"));
-    await pass(6_000);
+    await pass(9_000);
     expect([await call, sent.length]).toMatchObject([{ code: "CALLER_CHANGED" }, 1]);
   });
 
@@ -335,6 +405,35 @@ describe("a change of the caller", () => {
     last().event("result", { value: "secret" });
     await pass(2_000);
     expect(seen).toEqual(["retrying"]);
+  });
+
+  it("is not live while a watch waits for its token function", async () => {
+    const token = jest.fn(() => Promise.resolve(tokenOf("anna")));
+    const { note, last } = setUp({ token }, (one) => one.event("result", { value: 1 }));
+    const { seen } = follow((options) => watch(note).read(undefined, options));
+    await pass(2_000);
+    token.mockReturnValue(new Promise((resolve) => setTimeout(resolve, 8_000, tokenOf("anna"))));
+    last().event("result", { value: 2 });
+    await pass(9_000);
+    expect(seen).toEqual(["live", 1, "retrying", "live", 2]);
+  });
+
+  it("ends both reads of a stream", async () => {
+    const { note, client, sent } = setUp({}, (one) => one.comment(""));
+    const call = stream(note).set("a");
+    const reads = [endOf(follow(() => call).ended), endOf(call.result())];
+    await pass(10);
+    client.authenticate(undefined);
+    expect(await Promise.all(reads)).toMatchObject(Array(2).fill({ code: "OUTCOME_UNKNOWN" }));
+    expect(sent.map(({ signal }) => signal.aborted)).toEqual([true, true]);
+  });
+
+  it("at every refusal makes no busy loop", async () => {
+    const { note, client, sent } = setUp({}, (one) => void setTimeout(() => one.answer(401), 10));
+    const onConnection = ({ error }: Connection) => error && client.authenticate(undefined);
+    follow(() => watch(note).read(undefined, { onConnection }));
+    await pass(10_000);
+    expect(sent.length).toBeLessThan(12);
   });
 
   it("starts a feed without its cursor, and presence as a new member", async () => {

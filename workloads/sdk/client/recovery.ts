@@ -6,24 +6,29 @@ import type { GatewayRequest } from "./gateway.ts";
 import { Place } from "./order.ts";
 import { pause, within } from "./pause.ts";
 import type { Connection, WatchOptions } from "./remote.ts";
-import {
-  CLOSED,
-  LIVE,
-  notify,
-  UNREADABLE,
-  type Credential,
-  type Operation,
-  type Session,
-} from "./session.ts";
+import { CLOSED, LIVE, notify, type Credential, type Operation, type Session } from "./session.ts";
 
-/** A token that takes longer is late, and a reconnection that takes longer is reported. */
+/** An open connection asks for a token this often, and reports a reconnection that takes longer. */
 const MOMENT_MS = 1_000;
-/** The first wait for a token. It doubles, so that a slow function gets through. */
-const TOKEN_MS = 15_000;
+/** A user can sign out and another sign in while a token takes longer. */
+const LATE_MS = 5_000;
+/** Half of the hour for which a data pod remembers a key. */
+const KEY_MS = 1_800_000;
+/** The further wait for a late token. It doubles twice, so that a slow function gets through. */
+const TOKEN_MS = 10_000;
 /** The longest pause of a subscription that is refused. */
 const REFUSED_PAUSE_MS = 30_000;
 /** Codes that say that a queue of the server is full. */
 const BUSY = /^(OVERLOADED|FUNCTION_BUSY|WINDOW_FULL)$/;
+
+const NO_TOKEN: Fault = { status: 0, code: "TOKEN_FAILED", message: "the token has not come" };
+
+/** Stops a retry that could run its method again. The call ends as OUTCOME_UNKNOWN. */
+export const FORGOTTEN: Fault = {
+  status: 404,
+  code: "NO_INVOCATION",
+  message: "its key may be forgotten",
+};
 
 /** The state of a subscription that has nothing to show for the present caller. */
 export const CONNECTING: Connection = { state: "connecting", error: undefined };
@@ -46,10 +51,18 @@ export class Recovery implements Operation {
   #stage: AbortController | undefined;
   /** Set by the first token, and reset when a subscription starts again. */
   #caller: string | undefined;
-  /** Set when the token of a call has failed or come late. */
-  #isLate = false;
+  /**
+   * The session's `changes` when a call was made whose first token has failed or is late. Another
+   * user may sign in meanwhile, so the next token counts only if none has. That token resets it.
+   */
+  #changes: number | undefined;
   #hasRestarted = false;
   #wasSent = false;
+  /**
+   * When the key was last certain to be known: at the first attempt, or the last progress. It is a
+   * time of the wall clock, because only that runs while a laptop sleeps.
+   */
+  #keyKnownAtMs = 0;
   #tokenMs = TOKEN_MS;
   /** These three describe the failures since the last progress. */
   #failures = 0;
@@ -70,6 +83,15 @@ export class Recovery implements Operation {
   /** Whether the program has aborted the operation or closed the client. */
   get isOver(): boolean {
     return this.#options.signal?.aborted === true || this.#session.connection === CLOSED;
+  }
+
+  /** Returns the recovery of a further read of this call, which belongs to the same caller. */
+  fork(): Recovery {
+    const next = new Recovery(this.#session, this.#options);
+    [next.key, next.mayHaveRun, next.#wasSent] = [this.key, this.mayHaveRun, this.#wasSent];
+    [next.#caller, next.#changes] = [this.#caller, this.#changes];
+    next.#keyKnownAtMs = this.#keyKnownAtMs;
+    return next;
   }
 
   /** Takes the last place in the order of an object. */
@@ -115,13 +137,14 @@ export class Recovery implements Operation {
     if (onRestart === undefined) return;
     [this.#caller, this.#hasRestarted] = [undefined, true];
     onRestart();
-    this.progress(isClosed ? CLOSED : CONNECTING);
+    // A copy is news also to a program that is still connecting.
+    this.progress(isClosed ? CLOSED : { ...CONNECTING });
   }
 
   /** Makes a subscription connect again. */
   reconnect(): void {
     this.#stage?.abort();
-    this.#doubt(new CallError({ status: 0, code: "NETWORK", message: "reconnecting" }));
+    this.doubt({ status: 0, code: "NETWORK", message: "reconnecting" });
   }
 
   /** Waits for the call's turn, and adds the token. Throws if the stage aborts. */
@@ -131,12 +154,7 @@ export class Recovery implements Operation {
       const got = await this.#ask(signal);
       signal.throwIfAborted();
       let turn = this.place?.turn(!this.#wasSent);
-      if (turn === undefined) {
-        if ("code" in got) return got;
-        this.#wasSent = true;
-        const headers = { ...request.headers, authorization: `Bearer ${got.token}` };
-        return got.token ? { ...request, headers } : request;
-      }
+      if (turn === undefined) return "code" in got ? got : this.#prepare(request, got);
       while (turn !== undefined && !signal.aborted) {
         await within(Infinity, signal, turn);
         turn = this.place?.turn(!this.#wasSent);
@@ -147,17 +165,21 @@ export class Recovery implements Operation {
   /** Asks whether the caller of an open connection is still there, and aborts the stage if not. */
   async check(signal: AbortSignal): Promise<Fault | undefined> {
     const { canRenew, known } = this.#session;
-    if (!canRenew || this.#caller?.endsWith(UNREADABLE) === true) return undefined;
+    if (!canRenew) return undefined;
     const isRecent = performance.now() - (known?.askedAtMs ?? -Infinity) < MOMENT_MS;
     if (isRecent && known?.caller === this.#caller) return undefined;
     // A function may tell of a sign-out by throwing, so its failure ends the connection too.
-    const got = await this.#ask(signal);
-    return "code" in got ? got : undefined;
+    const shown = this.#shown;
+    const got = await this.#ask(signal, () => this.report(NO_TOKEN));
+    if ("code" in got) return got;
+    if (!signal.aborted && shown.error === undefined && this.#shown !== shown) this.#show(shown);
+    return undefined;
   }
 
   /** Notes that an attempt has got through. */
   progress(connection = LIVE): void {
     [this.#failures, this.#failingSinceMs, this.#mayRenew] = [0, Infinity, true];
+    this.#keyKnownAtMs = Date.now();
     this.#show(connection);
   }
 
@@ -179,10 +201,9 @@ export class Recovery implements Operation {
     const goesOn = renews || (isTemporary && nowMs + retryAfterMs < endMs);
     if (!goesOn && this.#options.onConnection === undefined) return false;
     this.mayHaveRun ||= this.#onRestart === undefined && !isRefusal(fault);
-    const error = new CallError(fault, this.key);
-    if (goesOn && this.#failures === 0) this.#doubt(error);
-    else this.#show({ state: goesOn ? "retrying" : "failed", error }, goesOn || isTemporary);
-    this.place?.fail(BUSY.test(code));
+    if (goesOn && this.#failures === 0) this.doubt(fault);
+    else this.report(fault, goesOn, isTemporary);
+    this.place?.fail();
     const maxMs = isTemporary || status >= 500 ? undefined : REFUSED_PAUSE_MS;
     await pause(renews ? 0 : this.#failures, retryAfterMs, signal, maxMs);
     this.#failures += 1;
@@ -191,9 +212,16 @@ export class Recovery implements Operation {
     return true;
   }
 
-  /** Reports a fault at once, without deciding about a retry. */
-  report(fault: Fault): void {
-    this.#show({ state: "retrying", error: new CallError(fault, this.key) }, true);
+  /** Reports a fault at once. The client as a whole shows only those that are not the method's. */
+  report(fault: Fault, goesOn = true, isTemporary = true): void {
+    const isBug = fault.code === "SYSTEM_ERROR";
+    const state = goesOn && !isBug ? "retrying" : "failed";
+    this.#show({ state, error: new CallError(fault, this.key) }, (goesOn || isTemporary) && !isBug);
+  }
+
+  /** Reports a fault unless progress follows at once, as after a renewed token or an election. */
+  doubt(fault: Fault): void {
+    this.#timer ??= setTimeout(() => this.report(fault), MOMENT_MS);
   }
 
   /** What the program gets for the last fault. */
@@ -203,40 +231,43 @@ export class Recovery implements Operation {
     return own ?? new CallError(fault, this.key);
   }
 
-  async #ask(signal: AbortSignal): Promise<Credential | Fault> {
-    if (signal.aborted) return tokenFault("was not asked");
-    const former = this.#session.known?.caller;
-    const asking = this.#session.ask().catch((cause: unknown) => tokenFault("has failed", cause));
-    let got = await within(MOMENT_MS, signal, asking);
-    // Another user may have signed in meanwhile, so a late token does not say who made the call.
-    const isCall = this.#onRestart === undefined;
-    if (isCall && !signal.aborted && (got === undefined || "code" in got)) {
-      this.#caller ??= former;
-      this.#isLate = true;
-      this.place?.fail(true);
+  #prepare(request: GatewayRequest, { token }: Credential): GatewayRequest | Fault {
+    if (!this.mayHaveRun) this.#keyKnownAtMs = Date.now();
+    const ageMs = Date.now() - this.#keyKnownAtMs;
+    if (request.method !== "GET" && ageMs > Math.max(KEY_MS, this.#session.retryMs))
+      return FORGOTTEN;
+    this.#wasSent = true;
+    const headers = { ...request.headers, authorization: `Bearer ${token}` };
+    return token ? { ...request, headers } : request;
+  }
+
+  async #ask(signal: AbortSignal, onLate?: () => void): Promise<Credential | Fault> {
+    if (signal.aborted) return NO_TOKEN;
+    const { changes } = this.#session;
+    const asking = this.#session.ask().catch(tokenFault);
+    let got = await within(LATE_MS, signal, asking);
+    if (!signal.aborted && (got === undefined || "code" in got)) {
+      if (this.#caller === undefined && this.#onRestart === undefined) this.#changes ??= changes;
+      if (got === undefined) onLate?.();
     }
     got ??= await within(this.#tokenMs, signal, asking);
-    if (got === undefined && !signal.aborted) this.#tokenMs *= 2;
+    this.#tokenMs = got === undefined ? Math.min(2 * this.#tokenMs, 4 * TOKEN_MS) : TOKEN_MS;
     if (got !== undefined && "caller" in got && !signal.aborted) this.#take(got);
-    return got ?? tokenFault("does not answer");
+    return got ?? NO_TOKEN;
   }
 
   #take(credential: Credential): void {
     const [session, { caller }] = [this.#session, credential];
-    const former = session.known?.caller ?? caller;
+    const isChange = caller !== (session.known?.caller ?? caller);
     // A subscription that has just started again tells no others, or two could do so for ever.
-    const isNews = caller !== former && !this.#hasRestarted;
+    const isNews = isChange && !this.#hasRestarted;
     this.#hasRestarted = false;
     session.known = credential;
-    session.firstCaller ??= caller;
-    this.#caller ??= this.#isLate ? session.firstCaller : caller;
-    if (this.#caller !== caller) this.notice();
+    if (isChange) session.changes += 1;
+    const isInDoubt = (this.#changes ?? session.changes) !== session.changes;
+    if (!isInDoubt) this.#changes = undefined;
+    if (isInDoubt || (this.#caller ??= caller) !== caller) this.notice();
     if (isNews) session.tell(caller);
-  }
-
-  /** Renewing a token or moving to another gateway is routine, and no outage to show. */
-  #doubt(error: Error): void {
-    this.#timer ??= setTimeout(() => this.#show({ state: "retrying", error }, true), MOMENT_MS);
   }
 
   #show(connection: Connection, isTemporary = false): void {
@@ -250,7 +281,7 @@ export class Recovery implements Operation {
   }
 }
 
-function tokenFault(what: string, cause?: unknown): Fault {
+function tokenFault(cause: unknown): Fault {
   const why = cause instanceof Error ? `: ${cause.message}` : "";
-  return { status: 0, code: "TOKEN_FAILED", message: `the token function ${what}${why}`, cause };
+  return { ...NO_TOKEN, message: `the token function has failed${why}`, cause };
 }

@@ -10,9 +10,6 @@ export const LIVE: Connection = { state: "live", error: undefined };
 /** The state after `close`. */
 export const CLOSED: Connection = { state: "closed", error: undefined };
 
-/** Ends the caller of an API key or opaque token. */
-export const UNREADABLE = "?";
-
 /** A token, and the caller that it names. */
 export interface Credential {
   readonly token: string | undefined;
@@ -47,8 +44,8 @@ export class Session {
   connection = LIVE;
   /** The newest credential; undefined until one has arrived after `authenticate`. */
   known: Credential | undefined;
-  /** The caller of the first such credential. */
-  firstCaller: string | undefined;
+  /** How often the caller has changed. */
+  changes = 0;
   #token: Token;
   #logins = 0;
   readonly #retrying = new Set<Operation>();
@@ -76,7 +73,8 @@ export class Session {
   authenticate(token: Token): void {
     this.#token = token;
     this.#logins += 1;
-    this.known = this.firstCaller = undefined;
+    this.changes += 1;
+    this.known = undefined;
     this.tell();
   }
 
@@ -126,6 +124,6 @@ function subjectOf(token: string | undefined): string {
     return JSON.stringify([iss ?? issuer, sub ?? subject]);
   } catch {
     // An API key or an opaque token names no caller.
-    return UNREADABLE;
+    return "?";
   }
 }
