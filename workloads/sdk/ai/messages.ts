@@ -104,7 +104,19 @@ export function promptOf<Message extends UIMessage>(messages: readonly Message[]
   const first = messages.findIndex(({ role }) => role !== "assistant");
   return messages
     .slice(Math.max(first, 0))
-    .map((message) => ({ ...message, parts: message.parts.filter(isKept) }));
+    .map((message) => ({ ...message, parts: message.parts.filter(isKept).filter(isNoOrphan) }));
+}
+
+/**
+ * OpenAI refuses reasoning without the text or call that followed it in its step. It also refuses
+ * such a text or call without its reasoning, so the rest of a step keeps that.
+ */
+function isNoOrphan(part: Part, at: number, parts: readonly Part[]): boolean {
+  if (part.type !== "reasoning") return true;
+  const isOutput = (one: Part): boolean =>
+    one.type === "text" ? one.text !== "" : one.type === "file" || isToolUIPart(one);
+  const next = parts.slice(at).find((one) => one.type === "step-start" || isOutput(one));
+  return next !== undefined && isOutput(next);
 }
 
 function bytesOf(value: unknown): number {
