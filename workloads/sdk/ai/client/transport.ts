@@ -2,7 +2,7 @@
 import { isToolUIPart, type ChatTransport, type UIMessage, type UIMessageChunk } from "ai";
 
 import { start, stream } from "../../client/connect.ts";
-import type { CallStream, Remote } from "../../client/remote.ts";
+import type { CallHandle, CallStream, Remote } from "../../client/remote.ts";
 import type { Approval, ChatMethods, TurnEnd, TurnInput } from "../protocol.ts";
 import { Draft } from "./draft.ts";
 
@@ -24,7 +24,8 @@ interface Following {
  *
  * A streamed answer is provisional, and lacks the boundaries of its steps. So set the messages of
  * the `Chat` from the object's `conversation()` at first, and after each answer. `Chat.stop` only
- * stops listening; `stop` of the transport stops the model.
+ * stops listening, until the next message replaces that answer; `stop` of the transport stops the
+ * model at once.
  */
 export class ObjectChatTransport<
   Message extends UIMessage = UIMessage,
@@ -32,6 +33,8 @@ export class ObjectChatTransport<
   readonly #chat: RemoteChat<Message>;
   /** The requests from their start until their chunks end. */
   readonly #open = new Set<Promise<Following>>();
+  /** The turn of the latest request. Its signal has aborted if the `Chat` has left the answer. */
+  #last: { readonly turn: string; readonly signal: AbortSignal | undefined } | undefined;
 
   /** `chat` comes from `Client.object`. No request is sent yet. */
   constructor(chat: RemoteChat<Message>) {
@@ -50,7 +53,14 @@ export class ObjectChatTransport<
   }): Promise<ReadableStream<UIMessageChunk>> {
     const { messages, abortSignal } = options;
     const begin = async (): Promise<string> => {
+      // The queue of a `Chat` calls `Chat.stop`, and then sends. A failure shows as `CHAT_BUSY`.
+      if (this.#last?.signal?.aborted === true) {
+        await this.#interrupt(this.#last.turn)
+          .then((call) => call.result())
+          .catch(() => undefined);
+      }
       const turn = await this.#chat.beginTurn(inputOf(messages.at(-1)));
+      this.#last = { turn, signal: abortSignal };
       if (abortSignal?.aborted !== true) return turn;
       // The page has left, but the stored question still needs its answer.
       await start(this.#chat).answerTurn(turn, { idempotencyKey: turn });
@@ -65,7 +75,9 @@ export class ObjectChatTransport<
   }): Promise<ReadableStream<UIMessageChunk> | null> {
     const { abortSignal: signal } = options;
     const { turn } = await this.#chat.conversation(undefined, signal && { signal });
-    return turn === null ? null : await this.#request(Promise.resolve(turn), signal);
+    if (turn === null) return null;
+    this.#last = { turn, signal };
+    return await this.#request(Promise.resolve(turn), signal);
   }
 
   /**
@@ -83,10 +95,14 @@ export class ObjectChatTransport<
   async #stopUnfollowed(): Promise<void> {
     const { turn } = await this.#chat.conversation();
     // A question that was sent meanwhile is not meant.
-    if (turn === null || this.isBusy) return;
+    if (turn !== null && !this.isBusy) await this.#interrupt(turn);
+  }
+
+  async #interrupt(turn: string): Promise<CallHandle<TurnEnd>> {
     // Only its call ends a turn, and the request that starts it may have been lost.
     const call = await start(this.#chat).answerTurn(turn, { idempotencyKey: turn });
     await call.interrupt();
+    return call;
   }
 
   async #request(
