@@ -10,6 +10,7 @@ import { startPlatform, type TestPlatform } from "#cli/test-platform/index.ts";
 import { link, makeFolder, ROOT, writeFiles } from "#test/integration/cli/project-folder.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { ObjectChatTransport, useObjectChat } from "#workloads/sdk/ai/client/index.ts";
+import type { ObjectChatOptions } from "#workloads/sdk/ai/client/index.ts";
 import type { ChatObject, TurnInput } from "#workloads/sdk/ai/index.ts";
 import type { Remote } from "#workloads/sdk/client/index.ts";
 import { renderHook } from "#workloads/sdk/react/testing/render-hook.ts";
@@ -91,9 +92,9 @@ async function approvalOf(id: string): Promise<TurnInput> {
   return { approvals: [{ id: part?.approval?.id ?? "", approved: true }] };
 }
 
-function open(id: string, user = "anna") {
+function open(id: string, user = "anna", options: ObjectChatOptions = {}) {
   const client = platform.as(`login:${user}`);
-  const useAssistant = () => useObjectChat(client.object<Assistant>("app.Assistant", id));
+  const useAssistant = () => useObjectChat(client.object<Assistant>("app.Assistant", id), options);
   const hook = renderHook(useAssistant, undefined);
   mounted.add(hook);
   const shows = (status: string, ...texts: string[]): Promise<boolean> => {
@@ -252,11 +253,45 @@ it("stops the model, stores the partial answer, and gives it to the next prompt"
     { type: "text", text: "a b ", state: "done" },
     null,
   ]);
+  expect(messages[1]?.metadata).toEqual({ incomplete: "stopped" });
   page.ask("more");
   const next = await model.next();
   expect(next.prompt).toContain('"a b "');
   next.say("c").end();
   await page.shows("ready", "q", "a b ", "more", "c");
+});
+
+it("asks again when the model's stream just ends, and marks an answer at its limit", async () => {
+  const page = open("cut");
+  page.ask("q");
+  (await model.next()).say("The answer is").cut();
+  (await model.next()).say("It is long").end("length");
+  await page.shows("ready", "q", "It is long");
+  const { messages } = await page.hook.until((chat) => chat.messages[1]?.metadata !== undefined);
+  expect(messages[1]?.metadata).toEqual({ incomplete: "length" });
+});
+
+it("stops the model when a queue sends a message now, regenerates or edits", async () => {
+  const page = open("queue", "anna", { experimental_queue: true });
+  page.ask("q");
+  const first = (await model.next()).say("a");
+  await page.shows("streaming", "q", "a");
+  page.ask("now");
+  const chat = await page.hook.until((one) => one.experimental_queuedMessages.length === 1);
+  const id = chat.experimental_queuedMessages[0]?.id ?? "";
+  void chat.experimental_sendQueuedMessageNow(id);
+  await first.closed();
+  const second = (await model.next()).say("b");
+  await page.shows("streaming", "q", "a", "now", "b");
+  void chat.regenerate();
+  await second.closed();
+  const third = (await model.next()).say("c");
+  await page.shows("streaming", "q", "a", "now", "c");
+  void chat.sendMessage({ text: "edited", messageId: id });
+  await third.closed();
+  (await model.next()).say("d").end();
+  await page.shows("ready", "q", "a", "edited", "d");
+  expect(await stored("queue")).toEqual(["q", "a", "edited", "d"]);
 });
 
 it("ends a turn that is stopped before its question is stored", async () => {

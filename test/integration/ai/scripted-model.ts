@@ -47,6 +47,11 @@ export class ModelCall {
     if (this.#hasText) this.send({ type: "text-end", id: "t" });
     const usage = { inputTokens: {}, outputTokens: {} };
     this.send({ type: "finish", finishReason: { unified }, usage });
+    this.cut();
+  }
+
+  /** Ends the stream without a further part. */
+  cut(): void {
     this.#response.end();
   }
 }

@@ -79,7 +79,10 @@ interface Own<Message> {
  * ```
  */
 export abstract class ChatObject<Message extends UIMessage = UIMessage> extends OaaSObject {
-  /** All messages, in their order. An answer is added when it has ended. */
+  /**
+   * All messages, in their order. An answer is added when it has ended. If it was stopped or may
+   * have ended early, its `metadata.incomplete` has the reason.
+   */
   messages = new Table<Message>();
   /** The open turn. `beginTurn` sets it, and `endTurn` clears it. @internal */
   turn: Turn | null = null;
@@ -89,8 +92,8 @@ export abstract class ChatObject<Message extends UIMessage = UIMessage> extends 
    * the answer, when this try fails, and after five minutes.
    *
    * It runs in a step of a workflow, so it has no fields, and calls `remote(this.ref)` instead. It
-   * runs again after a restart, and up to three times if it throws or its stream has an error. An
-   * `OaaSError` ends the turn at once, and is the only error whose message reaches the page.
+   * runs again after a restart, and up to three times if it throws or its stream fails or is cut.
+   * An `OaaSError` ends the turn at once, and is the only error whose message reaches the page.
    */
   protected abstract respond(
     messages: Message[],
