@@ -6,13 +6,14 @@ import { Chat } from "@ai-sdk/react";
 import { afterAll, afterEach, beforeAll, expect, it, jest } from "@jest/globals";
 import { isToolUIPart, type UIMessage } from "ai";
 
+import { devTokenOf } from "#cli/dev/dev-token.ts";
 import { startPlatform, type TestPlatform } from "#cli/test-platform/index.ts";
 import { link, makeFolder, ROOT, writeFiles } from "#test/integration/cli/project-folder.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { ObjectChatTransport, useObjectChat } from "#workloads/sdk/ai/client/index.ts";
 import type { ObjectChatOptions } from "#workloads/sdk/ai/client/index.ts";
 import type { ChatObject, TurnInput } from "#workloads/sdk/ai/index.ts";
-import type { Remote } from "#workloads/sdk/client/index.ts";
+import { connect, type Remote } from "#workloads/sdk/client/index.ts";
 import { renderHook } from "#workloads/sdk/react/testing/render-hook.ts";
 
 import { ScriptedModel } from "./scripted-model.ts";
@@ -93,7 +94,7 @@ async function approvalOf(id: string): Promise<TurnInput> {
 }
 
 function open(id: string, user = "anna", options: ObjectChatOptions = {}) {
-  const client = platform.as(`login:${user}`);
+  const client = connect({ url: platform.url, token: devTokenOf(`login:${user}`, []) });
   const useAssistant = () => useObjectChat(client.object<Assistant>("app.Assistant", id), options);
   const hook = renderHook(useAssistant, undefined);
   mounted.add(hook);
@@ -112,7 +113,7 @@ function open(id: string, user = "anna", options: ObjectChatOptions = {}) {
   const ask = (text: string): void => void hook.current.sendMessage({ text });
   /** The texts of all renders. */
   const seen = (): string[] => hook.results.flatMap(({ messages }) => textsOf(messages));
-  return { hook, shows, decide, ask, seen };
+  return { client, hook, shows, decide, ask, seen };
 }
 
 it("shows no word twice in a plain Chat when the class restarts in its second step", async () => {
@@ -154,6 +155,31 @@ it("goes on without its page; the user's other pages join, and other users wait"
   for (const page of [idle, second]) await page.shows("ready", "q", "a b c");
   await other.shows("error", "q", "a b c", "me too");
   expect(second.seen().filter((text) => !/^(q|(a (b c?)?)?)$/.test(text))).toEqual([]);
+});
+
+it("shows a new caller nothing of the former one, also during an answer", async () => {
+  const [first, refused] = [open("callers"), open("callers", "ben")];
+  first.ask("q");
+  const call = (await model.next()).say("a ");
+  await first.shows("streaming", "q", "a ");
+  await refused.shows("ready", "q");
+  refused.ask("of ben");
+  await refused.shows("error", "q", "of ben");
+  refused.client.authenticate(devTokenOf("login:cleo", []));
+  await refused.shows("ready", "q");
+  // No token arrives, so the page cannot have loaded what it shows.
+  const token = Promise.withResolvers<string>();
+  first.client.authenticate(() => token.promise);
+  await first.shows("ready");
+  expect(first.hook.current).toMatchObject({
+    error: undefined,
+    connection: { state: "connecting" },
+  });
+  token.resolve(devTokenOf("login:cleo", []));
+  await first.shows("ready", "q");
+  expect(first.hook.current.connection.state).toBe("live");
+  call.end();
+  await first.shows("ready", "q", "a ");
 });
 
 it("keeps a refused question, so that regenerating sends it and deletes no answer", async () => {

@@ -2,6 +2,7 @@
 import { isToolUIPart, type ChatTransport, type UIMessage, type UIMessageChunk } from "ai";
 
 import { start, stream } from "../../client/connect.ts";
+import type { CallError } from "../../client/errors.ts";
 import type { CallHandle, CallStream, Remote } from "../../client/remote.ts";
 import type { Approval, ChatMethods, TurnEnd, TurnInput } from "../protocol.ts";
 import { Draft } from "./draft.ts";
@@ -53,12 +54,8 @@ export class ObjectChatTransport<
   }): Promise<ReadableStream<UIMessageChunk>> {
     const { messages, abortSignal } = options;
     const begin = async (): Promise<string> => {
-      // The queue of a `Chat` calls `Chat.stop`, and then sends. A failure shows as `CHAT_BUSY`.
-      if (this.#last?.signal?.aborted === true) {
-        await this.#interrupt(this.#last.turn)
-          .then((call) => call.result())
-          .catch(() => undefined);
-      }
+      // The queue of a `Chat` calls `Chat.stop`, and then sends.
+      if (this.#last?.signal?.aborted === true) await this.#end(this.#last.turn);
       const turn = await this.#chat.beginTurn(inputOf(messages.at(-1)));
       this.#last = { turn, signal: abortSignal };
       if (abortSignal?.aborted !== true) return turn;
@@ -96,6 +93,16 @@ export class ObjectChatTransport<
     const { turn } = await this.#chat.conversation();
     // A question that was sent meanwhile is not meant.
     if (turn !== null && !this.isBusy) await this.#interrupt(turn);
+  }
+
+  async #end(turn: string): Promise<void> {
+    this.#last = undefined;
+    try {
+      await (await this.#interrupt(turn)).result();
+    } catch (cause: unknown) {
+      // A failed answer has ended too. After other errors, the caller may be another.
+      if ((cause as CallError).status !== 422) throw cause;
+    }
   }
 
   async #interrupt(turn: string): Promise<CallHandle<TurnEnd>> {

@@ -2,10 +2,12 @@
 import { useChat, type UseChatHelpers } from "@ai-sdk/react";
 import { lastAssistantMessageIsCompleteWithApprovalResponses } from "ai";
 import type { ChatInit, UIMessage } from "ai";
-import { useEffect } from "react";
+import { useEffect, useReducer, useState } from "react";
 
 import { randomKey } from "../../client/call.ts";
+import { addressOf } from "../../client/connect.ts";
 import { CallError } from "../../client/errors.ts";
+import type { Connection } from "../../client/remote.ts";
 import { usePerSubject } from "../../react/use-followed.ts";
 import { useWatch } from "../../react/use-watch.ts";
 import { ObjectChatTransport, type RemoteChat } from "./transport.ts";
@@ -34,7 +36,9 @@ interface Memory {
  * them current, joins an answer that the same user has begun on any page, and sends approvals once
  * all are decided. `stop` stops the model and keeps the partial answer; unmounting stops nothing.
  *
- * As for `useWatch`, the proxy may be new in each render, but its client must stay the same.
+ * `connection` is that of the watch, and that of the client during an answer. A new caller gets a
+ * new chat at once. As for `useWatch`, the proxy may be new in each render, but its client must
+ * stay the same.
  *
  * @example
  * ```ts
@@ -49,8 +53,9 @@ interface Memory {
 export function useObjectChat<Message extends UIMessage = UIMessage>(
   chat: RemoteChat<Message>,
   options: ObjectChatOptions<Message> = {},
-): UseChatHelpers<Message> {
-  const subject = { hook: "useObjectChat", object: chat, method: "", argument: undefined };
+): UseChatHelpers<Message> & { readonly connection: Connection } {
+  const { callers, ofClient } = useSession(chat);
+  const subject = { hook: "useObjectChat", object: chat, method: "", argument: callers };
   const { id, transport, stop, memory } = usePerSubject(subject, () => {
     const made = new ObjectChatTransport(chat);
     const empty: Memory = { stored: [], hasUnsent: false, joined: null };
@@ -61,7 +66,7 @@ export function useObjectChat<Message extends UIMessage = UIMessage>(
   const { status, setMessages, resumeStream } = helpers;
   // The watch is opened again after each answer, so its first result already has that answer.
   const isIdle = status === "ready" || status === "error";
-  const { data, error } = useWatch(isIdle ? chat : undefined, "conversation");
+  const { data, error, connection } = useWatch(isIdle ? chat : undefined, "conversation");
   useEffect(() => {
     if (data === undefined || transport.isBusy) return;
     setMessages((shown) => {
@@ -82,11 +87,29 @@ export function useObjectChat<Message extends UIMessage = UIMessage>(
     memory.joined = data.turn;
     void resumeStream();
     // Only new data counts. Older data would undo the approvals that the user is giving.
-  }, [data]);
+  }, [data, id]);
   useEffect(() => {
     if (error instanceof CallError && error.code === "ERASED") setMessages([]);
   }, [error, setMessages]);
-  return { ...helpers, stop, error: helpers.error ?? error };
+  const shown = isIdle ? connection : ofClient;
+  return { ...helpers, stop, error: helpers.error ?? error, connection: shown };
+}
+
+/** Counts the client's callers, and follows its state. During an answer, no watch tells either. */
+function useSession(chat: object): { callers: number; ofClient: Connection } {
+  const { session } = addressOf(chat, "useObjectChat").gateway;
+  const [callers, notice] = useReducer((count: number) => count + 1, 0);
+  const [, listener] = useState<Connection>();
+  useEffect(() => {
+    const operation = { notice };
+    session.operations.add(operation);
+    session.listeners.add(listener);
+    return () => {
+      session.operations.delete(operation);
+      session.listeners.delete(listener);
+    };
+  }, [session]);
+  return { callers, ofClient: session.connection };
 }
 
 /** An edit keeps the id. The object may store the fields of a part in another order, or fewer. */
