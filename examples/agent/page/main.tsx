@@ -35,7 +35,7 @@ function Page() {
         </ul>
       </section>
       <p id="problem" role="alert">
-        {chat.error?.message}
+        {chat.connection.state === "retrying" ? "Offline. Reconnecting…" : chat.error?.message}
       </p>
       <main aria-label="Conversation" role="log" aria-busy={isBusy} tabIndex={0}>
         <ol>
@@ -44,6 +44,7 @@ function Page() {
               {message.parts.map((part, at) => (
                 <Part key={at} part={part} decide={message === last ? decide : undefined} />
               ))}
+              {isIncomplete(message) && <small>This answer may be incomplete.</small>}
             </li>
           ))}
         </ol>
@@ -60,6 +61,10 @@ function Page() {
       </form>
     </>
   );
+}
+
+function isIncomplete({ role, metadata }: UIMessage): boolean {
+  return role === "assistant" && Boolean((metadata as { incomplete?: string })?.incomplete);
 }
 
 function Part(props: {

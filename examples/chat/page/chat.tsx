@@ -1,18 +1,23 @@
 // One room: its messages, who is here, and the form. The hooks reconnect by themselves.
 import type { Remote } from "oaas/client";
 import { useFeed, usePresence } from "oaas/react";
-import { useEffect, useRef, useState, type ReactNode, type SubmitEvent } from "react";
+import { useState, type ReactNode, type SubmitEvent } from "react";
 
 import type Room from "../room.ts";
 
 type Props = { room: Remote<Room>; userId: string; onError: (error?: unknown) => void };
 type Unsent = { key: string; text: string; hasFailed?: boolean };
 
-/** `onError` gets each failure, and is called without one after a message has been sent. */
+export const OFFLINE = "Offline. Reconnecting…";
+
+/**
+ * The room as one user sees it, so give it that user as its `key`. `onError` gets each failed call,
+ * and is called without an error after a message has been sent.
+ */
 export function Chat({ room, userId, onError }: Props): ReactNode {
   const recent = useFeed(room, "history");
-  const { others, set, error = recent.error } = usePresence(room, "enter");
-  useEffect(() => error && onError(error), [error, onError]);
+  const { others, set, connection, error = recent.error } = usePresence(room, "enter");
+  const isOffline = [recent.connection, connection].some(({ state }) => state === "retrying");
   const { unsent, send } = useOutbox({ room, onError });
   // Earlier messages belong before one row, so a reset of the feed cannot leave a gap.
   const [earlier, setEarlier] = useState({ before: "", rows: recent.rows });
@@ -28,12 +33,15 @@ export function Chat({ room, userId, onError }: Props): ReactNode {
     event.preventDefault();
     const text = String(new FormData(event.currentTarget).get("text")).trim();
     event.currentTarget.reset();
-    if (text !== "") send({ key: crypto.randomUUID(), text });
+    if (text !== "") void send({ key: crypto.randomUUID(), text });
     set({ typing: false });
   };
   const here = others.map(({ user, state }) => (state?.typing ? `${user} (typing)` : user));
   return (
     <section id="chat">
+      <p id="connection" role="status">
+        {isOffline ? OFFLINE : error?.message}
+      </p>
       <div id="history" role="log" aria-label="Messages" tabIndex={0}>
         <ol id="messages">
           {rows.map(({ key, value: { author, text, at } }) => (
@@ -56,7 +64,7 @@ export function Chat({ room, userId, onError }: Props): ReactNode {
         {unsent.map(({ key, text, hasFailed }) => (
           <li key={key}>
             {hasFailed ? "Not confirmed" : "Sending"}: {text}{" "}
-            {hasFailed && <button onClick={() => send({ key, text })}>Try again</button>}
+            {hasFailed && <button onClick={() => void send({ key, text })}>Try again</button>}
           </li>
         ))}
       </ul>
@@ -77,25 +85,22 @@ export function Chat({ room, userId, onError }: Props): ReactNode {
   );
 }
 
-/** Posts messages one after the other, so they keep their order through retries. */
+/** Posts messages, and lists the unconfirmed ones. The client's `ordered` keeps their order. */
 function useOutbox({ room, onError }: Omit<Props, "userId">) {
   const [unsent, setUnsent] = useState<Unsent[]>([]);
-  const sending = useRef(Promise.resolve());
-  const send = ({ key, text }: Unsent): void => {
+  const send = async ({ key, text }: Unsent): Promise<void> => {
     const show = (...now: Unsent[]): void =>
       setUnsent((all) => [...all.filter((one) => one.key !== key), ...now]);
     show({ key, text });
-    sending.current = sending.current.then(async () => {
-      try {
-        // "Try again" uses the same key, so a message whose answer was lost is not posted twice.
-        await room.post({ text }, { idempotencyKey: key });
-        show();
-        onError();
-      } catch (error) {
-        show({ key, text, hasFailed: true });
-        onError(error);
-      }
-    });
+    try {
+      // "Try again" uses the same key, so a message whose answer was lost is not posted twice.
+      await room.post({ text }, { idempotencyKey: key });
+      show();
+      onError();
+    } catch (error) {
+      show({ key, text, hasFailed: true });
+      onError(error);
+    }
   };
   return { unsent, send };
 }

@@ -1,10 +1,11 @@
 // The chat page: signs the user in, and shows a room.
-import { CallError, connect } from "oaas/client";
-import type { ReactNode } from "react";
+import { CallError, connect, type GatewayClient, type Remote } from "oaas/client";
+import { useWatch } from "oaas/react";
+import { useEffect, type ReactNode } from "react";
 import { createRoot } from "react-dom/client";
 
 import type Room from "../room.ts";
-import { Chat } from "./chat.tsx";
+import { Chat, OFFLINE } from "./chat.tsx";
 import { beginSignIn, developmentToken, fetchJson, finishSignIn, type Oidc } from "./sign-in.ts";
 
 /** config.json. Without `oidc`, the page works only with `oaas dev`. */
@@ -12,39 +13,53 @@ type Config = { gateway: string; namespace?: string; oidc?: Oidc };
 
 /** The token is in sessionStorage, so it survives a reload and ends with the tab. */
 const TOKEN = "chat.token";
+const NAME = new URLSearchParams(location.search).get("room") || "general";
 const root = createRoot(document.querySelector("main")!);
 let config: Config | undefined;
+/** The client of the user. `enter` sets it, and `signOut` closes and clears it. */
+let client: GatewayClient | undefined;
 
 start().catch(report);
 
 async function start(): Promise<void> {
   config = await fetchJson<Config>("config.json");
   const token = (config.oidc && (await finishSignIn(config.oidc))) ?? sessionStorage.getItem(TOKEN);
-  if (token === null) return root.render(<SignIn />);
+  if (token === null) root.render(<SignIn />);
+  else enter(token);
+}
+
+function enter(token: string): void {
   sessionStorage.setItem(TOKEN, token);
-  const name = new URLSearchParams(location.search).get("room") || "general";
-  const client = connect({ url: config.gateway, namespace: config.namespace, token });
-  const room = client.object<Room>("chat.Room", name);
-  const user = await room.me();
-  root.render(
+  const own = connect({ url: config!.gateway, namespace: config!.namespace, token, ordered: true });
+  client = own;
+  // Closing a client rejects its waiting calls, and those errors are not for the next user.
+  const onError = (error?: unknown): void => void (client === own && report(error));
+  root.render(<Page room={own.object<Room>("chat.Room", NAME)} onError={onError} />);
+}
+
+function Page({ room, onError }: { room: Remote<Room>; onError: typeof report }): ReactNode {
+  const { data: user, connection } = useWatch(room, "me");
+  const refusal = connection.state === "failed" ? connection.error : undefined;
+  useEffect(() => onError(refusal), [refusal, onError]);
+  return (
     <>
       <header>
-        <h2>#{name}</h2>
-        <span id="user">{user.name}</span>
-        <button id="sign-out" onClick={signOut}>
+        <h2>#{NAME}</h2>
+        <span id="user">{user?.name}</span>
+        <button id="sign-out" onClick={() => signOut()}>
           Sign out
         </button>
       </header>
-      <Chat room={room} userId={user.id} onError={report} />
-    </>,
+      {user && <Chat key={user.id} room={room} userId={user.id} onError={onError} />}
+      {!user && connection.state === "retrying" && <p id="connection">{OFFLINE}</p>}
+    </>
   );
 }
 
 function SignIn(): ReactNode {
   const signIn = (form: FormData): void => {
     if (config?.oidc) return void beginSignIn(config.oidc).catch(report);
-    sessionStorage.setItem(TOKEN, developmentToken(String(form.get("name")).trim()));
-    location.reload();
+    enter(developmentToken(String(form.get("name")).trim()));
   };
   return (
     <form id="sign-in" action={signIn}>
@@ -57,14 +72,21 @@ function SignIn(): ReactNode {
   );
 }
 
-function signOut(): void {
+function signOut(reason?: unknown): void {
+  show(reason);
   sessionStorage.removeItem(TOKEN);
-  location.reload();
+  client?.close();
+  client = undefined;
+  root.render(<SignIn />);
+}
+
+function report(error?: unknown): void {
+  const isRefused = error instanceof CallError && error.status === 401;
+  if (isRefused || (config && client === undefined)) signOut(error);
+  else show(error);
 }
 
 /** Shows an error, or removes the last one. */
-function report(error?: unknown): void {
+function show(error?: unknown): void {
   document.getElementById("problem")!.textContent = error instanceof Error ? error.message : "";
-  if (error instanceof CallError && error.status === 401) sessionStorage.removeItem(TOKEN);
-  if (config && sessionStorage.getItem(TOKEN) === null) root.render(<SignIn />);
 }

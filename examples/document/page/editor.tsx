@@ -17,6 +17,8 @@ export function Editor({ remote, userId }: Props): ReactNode {
   const area = useRef<HTMLTextAreaElement>(null);
   const [status, setStatus] = useState<Status>("Loading");
   const [{ text, others }, setShown] = useState({ text: "", others: [] as Other[] });
+  // Each user of the client gets a new document.
+  const [users, setUsers] = useState(0);
   useEffect(() => {
     const doc = new Y.Doc();
     const awareness = new Awareness(doc);
@@ -25,24 +27,39 @@ export function Editor({ remote, userId }: Props): ReactNode {
       setShown({ text: doc.getText().toString(), others: othersOf(awareness) });
     doc.on("update", show);
     awareness.on("change", show);
-    const provider = new Provider(remote, awareness, setStatus);
+    show();
+    const provider = new Provider(remote, awareness, (next) => {
+      setStatus(next === "Ended" ? "Loading" : next);
+      if (next === "Ended") setUsers((count) => count + 1);
+    });
+    window.onbeforeunload = (event) => void (provider.hasUnsaved && event.preventDefault());
     return () => {
+      window.onbeforeunload = null;
       provider.close();
       unbind();
       doc.destroy();
     };
-  }, [remote]);
-  useEffect(() => {
-    window.onbeforeunload = status === "Saving" ? (event) => event.preventDefault() : null;
-  }, [status]);
+  }, [remote, users]);
   const hasFailed = status instanceof Error;
   return (
     <section id="document">
-      {hasFailed ? <p role="alert">{status.message}</p> : <p id="status">{status}</p>}
+      {hasFailed ? (
+        <p role="alert">{status.message}</p>
+      ) : (
+        <p id="status" className={status}>
+          {status}
+        </p>
+      )}
       {!hasFailed && <Members remote={remote} userId={userId} others={others} />}
       <div id="sheet">
         <div aria-hidden>{withCarets(text, others)}</div>
-        <textarea id="editor" ref={area} aria-label="Text" readOnly={hasFailed} autoFocus />
+        <textarea
+          id="editor"
+          ref={area}
+          aria-label="Text"
+          readOnly={hasFailed || status === "Loading"}
+          autoFocus
+        />
       </div>
     </section>
   );

@@ -122,6 +122,7 @@ describeOrSkip("the agent's page", CHROMIUM_SKIP_REASON, () => {
     await page.reload();
     await shows(WORDS, "w0 w1 w2");
     await dev.stop("SIGKILL");
+    await shows("#problem", "Offline. Reconnecting…");
     await startDev();
     await shows(WORDS, "w0 w1 w2 w3");
     ended.resolve();
@@ -135,6 +136,7 @@ describeOrSkip("the agent's page", CHROMIUM_SKIP_REASON, () => {
     await shows(WORDS, "You said: hello");
     await page.getByRole("button", { name: "Stop" }).press("Enter");
     await endsWith("stopped", "hello", "You said: hello");
+    await shows("main small", "This answer may be incomplete.");
   });
 
   it("waits for an approval through a reload and a restart of oaas dev", async () => {
@@ -146,7 +148,9 @@ describeOrSkip("the agent's page", CHROMIUM_SKIP_REASON, () => {
     await page.reload();
     await shows(".approval q", MARKUP);
     expect(await dev.stop()).toBe(0);
+    await shows("#problem", "Offline. Reconnecting…");
     await startDev();
+    await shows("#problem", "");
     await page.getByRole("button", { name: "Approve" }).press("Enter");
     await endsWith("approved", question, PROPOSAL, "It is remembered.");
     await shows("#facts li", MARKUP);

@@ -31,6 +31,7 @@ import { Example } from "./project.ts";
 jest.setTimeout(240_000);
 
 const MARKUP = '<img src="x" onerror="document.title = 1"> & <b>bold</b>';
+const NOTICE = 'document.querySelector("#connection")?.textContent';
 
 let example: Example;
 let site: Site;
@@ -106,13 +107,28 @@ function withDevelopmentToken(): void {
     await submit(alice, "text", "one");
     await submit(alice, "text", "two");
     await alice.until('document.querySelectorAll("#outbox li").length === 2');
+    await alice.until(`${NOTICE}.startsWith("Offline")`);
     await startDev();
     await messagesOn(zoe, 4);
     await submit(zoe, "text", "three");
     for (const page of [alice, zoe]) {
       expect(await messagesOn(page, 5)).toEqual(["hello", MARKUP, "one", "two", "three"]);
       expect(await problemOn(page)).toBe("");
+      await page.until(`${NOTICE} === ""`);
     }
+  });
+
+  it("drops the unsent message of a user who signs out while offline", async () => {
+    const page = await enter("dan", "left");
+    expect(await dev.stop()).toBe(0);
+    await submit(page, "text", "unsent");
+    await page.evaluate('document.querySelector("#sign-out").click()');
+    await submit(page, "name", "eve");
+    await page.until(`${NOTICE}?.startsWith("Offline")`);
+    await startDev();
+    await submit(page, "text", "mine");
+    expect([await messagesOn(page, 1), await problemOn(page)]).toEqual([["mine"], ""]);
+    expect(await page.evaluate('document.querySelector("bdi").title')).toBe("login:eve");
   });
 
   it("shows earlier messages and signs out, by keyboard", async () => {

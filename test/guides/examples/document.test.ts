@@ -83,6 +83,8 @@ describeOrSkip("the document", CHROMIUM_SKIP_REASON, () => {
 
   it("shares text and carets, and cuts off a removed member", sharesUntilRemoved);
   it("merges what was typed during an outage, and repairs a restored table", survivesRestore);
+  it("saves an edit that a bad deploy has refused, after the revert", survivesBadDeploy);
+  it("shows the next user nothing, until that user is invited", changesUser);
   it("takes a paste of 350 KB, and compacts 600 KB while a page types", compacts);
 });
 
@@ -120,10 +122,35 @@ async function survivesRestore(): Promise<void> {
   await cp(backup, state, { recursive: true });
   for (const letter of " later") await anna.type(letter);
   await ben.type("Ben: ");
+  await ben.until('document.querySelector("#status")?.textContent === "Offline"');
   await startDev();
   for (const page of [anna, ben, await open("ben", "restored")]) {
     await shows(page, "Ben: kept lost later");
   }
+}
+
+async function survivesBadDeploy(): Promise<void> {
+  const [anna, ben] = await openBoth("deployed");
+  const [good, bad] = ["const key = this.updates.push(", "const key = this.updates.pushed("];
+  await example.edit("doc.ts", good, bad);
+  await dev.prints("document.Doc is live");
+  await anna.type("typed");
+  await anna.until('document.querySelector("#editor").readOnly');
+  await example.edit("doc.ts", bad, good);
+  for (const page of [anna, ben]) await shows(page, "typed");
+}
+
+async function changesUser(): Promise<void> {
+  const page = await open("anna", "changed");
+  await page.type("secret");
+  await shows(page, "secret");
+  await page.evaluate('document.querySelector("#user").select()');
+  await submit(page, "user", "ben");
+  await page.until('document.querySelector("[role=alert]")?.textContent.includes("not a member")');
+  expect(await page.evaluate("document.body.innerHTML")).not.toContain("secret");
+  await asOwner("changed").invite({ user: "login:ben" });
+  await page.until('document.querySelector("#editor") !== null');
+  await shows(page, "secret");
 }
 
 async function compacts(): Promise<void> {
