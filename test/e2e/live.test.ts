@@ -1,5 +1,6 @@
 // Ten tabs of Chromium edit a document and chat, through nginx with TLS as the guide configures it,
-// while the classes are deployed again and pods are killed. Screenshots go to .build/logs/live.
+// while the classes are deployed again or broken, pods are killed, and a tab goes offline or gets
+// another user. Screenshots go to .build/logs/live.
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -15,6 +16,7 @@ import { CHROMIUM_SKIP_REASON } from "#test/support/chromium.ts";
 import { start as startOidcProvider } from "#test/support/oidc-provider.ts";
 import { launchBrowser } from "#test/support/playwright.ts";
 import { describeOrSkip } from "#test/support/skip.ts";
+import { SlowLink } from "#test/support/slow-link.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { connect, feed, type Remote } from "#workloads/sdk/client/index.ts";
 
@@ -32,6 +34,8 @@ jest.setTimeout(600_000);
 const NAMESPACE = "e2e-live";
 const SCREENSHOTS = join(ROOT, ".build/logs/live");
 const NAMES = ["anna", "ben", "cleo", "dev", "emil", "fay", "gus", "hana", "ivo", "jo"];
+/** A user who may chat, but is no member of the document. */
+const STRANGER = "kim";
 const GATEWAYS = "app.kubernetes.io/name=gateway";
 /** The time for which docs/guides/live.md lets a removed member receive. */
 const GRANT_MS = 5_000;
@@ -39,7 +43,9 @@ const WAIT = { deadlineMs: RECOVERY_MS, intervalMs: 500 };
 
 let world: World;
 let example: Example;
-let openTab: (name: string) => Promise<Tab>;
+let openTab: (name: string, gateway?: string) => Promise<Tab>;
+let nginxPort: number;
+const tokens = new Map<string, string>();
 /** The document for a user's program, beside the tabs. */
 let documentOf: (name: string) => Remote<Doc>;
 let tabs: Tab[] = [];
@@ -86,6 +92,9 @@ describeOrSkip("ten tabs behind nginx", CHROMIUM_SKIP_REASON, () => {
   });
 
   it("lose a closed tab from their lists, and a new tab loads the compacted document", replaceTab);
+  it("say when they are offline, and store what was typed meanwhile", goOffline);
+  it("keep and get nothing of a former user", changeUser);
+  it("show a bad deploy, and heal after its revert", deployBadly);
   it("send a removed member nothing after five seconds", removeMember);
 });
 
@@ -100,10 +109,12 @@ async function setUp(): Promise<void> {
   const login = await startOidcProvider({ host: hostAddress(world), audience: "live" });
   cleanups.push(() => login.stop(), await declareLogin(world, login.url, "live"));
   await deployExample(world, example);
-  await site.configure({ gateway: await startNginx(), namespace: NAMESPACE });
+  nginxPort = await startNginx();
+  await site.configure({ gateway: `https://127.0.0.1:${nginxPort}`, namespace: NAMESPACE });
 
-  const tokens = new Map<string, string>();
-  for (const name of NAMES) tokens.set(name, await login.tokenFor(name, { ttlSeconds: 3600 }));
+  for (const name of [...NAMES, STRANGER]) {
+    tokens.set(name, await login.tokenFor(name, { ttlSeconds: 3600 }));
+  }
   documentOf = (name) => {
     const options = { namespace: NAMESPACE, token: tokens.get(name), retryMs: RECOVERY_MS };
     return connect({ url: world.gateway.url, ...options }).object<Doc>("document.Doc", "notes");
@@ -116,29 +127,34 @@ async function setUp(): Promise<void> {
   cleanups.push(() => browser.close());
   const context = await browser.newContext({ ignoreHTTPSErrors: true });
   context.setDefaultTimeout(WAIT.deadlineMs);
-  openTab = (name) => Tab.open(context, name, `${site.origin}/#${tokens.get(name)}`);
+  openTab = (name, gateway = "") =>
+    Tab.open(context, name, `${site.origin}/?${gateway}#${tokens.get(name)}`);
   for (const name of NAMES) tabs.push(await openTab(name));
 }
 
-/** Starts nginx on this host, before the Service of the gateways. Returns its URL. */
-async function startNginx(): Promise<string> {
+/** Starts nginx on this host, before the Service of the gateways. Returns its port. */
+async function startNginx(): Promise<number> {
   const gatewayHost = String((await world.system.get("service", "gateway"))?.spec?.["clusterIP"]);
   const [folder, tls] = [await makeFolder(), await serverCertificate()];
   const nginx = await startProxy("nginx", { folder, tls, gatewayHost, publicPort: 8081 });
   cleanups.push(() => rm(folder, { recursive: true }), nginx.stop);
-  return `https://127.0.0.1:${nginx.port}`;
+  return nginx.port;
 }
 
-/** Changes both classes, and waits until none of their former pods is left. */
 async function deployAgain(): Promise<void> {
+  await example.edit("doc.ts", "you are not a member", "you are no member");
+  await example.edit("room.ts", "sign in first", "please sign in");
+  await replaceClasses();
+}
+
+/** Deploys a change of both classes, and waits until none of their former pods is left. */
+async function replaceClasses(): Promise<void> {
   const classPods = async (): Promise<string[]> => {
     const pods = await world.kube.list("pods", "app.kubernetes.io/component=function");
     return pods.map(({ metadata }) => metadata.name);
   };
   const former = await classPods();
   expect(former).not.toHaveLength(0);
-  await example.edit("doc.ts", "you are not a member", "you are no member");
-  await example.edit("room.ts", "sign in first", "please sign in");
   await deployExample(world, example);
   const isReplaced = async () => (await classPods()).every((name) => !former.includes(name));
   await waitUntil(isReplaced, { what: "the former pods to end", ...WAIT });
@@ -186,7 +202,8 @@ async function untilAgreed(): Promise<void> {
   const all = await untilEach("all edits, messages and members", async (tab) => {
     const shown = await tab.shown();
     const others = tabs.flatMap(({ name }) => (name === tab.name ? [] : [name])).sort();
-    expect(shown).toMatchObject({ status: "Saved", unsent: 0, here: others, carets: others });
+    expect(shown).toMatchObject({ status: "Saved", notice: "", unsent: 0 });
+    expect(shown).toMatchObject({ here: others, carets: others });
     expect(shown.text.trimEnd().split(" ").sort()).toEqual(words.toSorted());
     expect(shown.messages.toSorted()).toEqual(messages.toSorted());
     return shown;
@@ -221,6 +238,111 @@ async function replaceTab(): Promise<void> {
   const fresh = await openTab("jo");
   expect((await fresh.shown()).text).toBe((await tabs[0]?.shown())?.text);
   await fresh.page.close();
+}
+
+/** Opens a tab of "jo" on a link of its own. `offline` closes that link while its steps run. */
+async function openLinkedTab() {
+  const link = new SlowLink({ oneWayMs: 0 });
+  cleanups.push(() => link.close());
+  const nginx = { host: "127.0.0.1", port: nginxPort };
+  const listen = await link.proxy(nginx);
+  const tab = await openTab("jo", `https://127.0.0.1:${listen.port}`);
+  const offline = async (steps: () => Promise<void>): Promise<void> => {
+    await link.close();
+    await steps();
+    await link.proxy(nginx, { listen });
+  };
+  return { tab, offline };
+}
+
+async function untilShows(tab: Tab, wanted: Partial<Record<keyof Shown, unknown>>): Promise<void> {
+  const shows = async (): Promise<boolean> => {
+    expect(await tab.shown()).toMatchObject(wanted);
+    return true;
+  };
+  await waitUntil(shows, { what: `the tab of ${tab.name}`, ...WAIT });
+}
+
+/** Lets one more tab edit and agree with all others, and closes it. */
+async function agreeAndClose(tab: Tab, shot: string): Promise<void> {
+  const word = `back${words.length}`;
+  words.push(word);
+  await tab.edit(word, 0);
+  tabs.push(tab);
+  try {
+    await untilAgreed();
+    await screenshot(shot, tab);
+  } finally {
+    await tabs.pop()?.page.close();
+  }
+}
+
+async function goOffline(): Promise<void> {
+  const { tab, offline } = await openLinkedTab();
+  await offline(async () => {
+    words.push("Hello", "world", "missed");
+    messages.push("first while offline", "second while offline");
+    await tab.type("Hello world ");
+    for (const text of messages.slice(-2)) await tab.say(text);
+    await tabs[0]?.edit("missed", 1);
+    await untilShows(tab, { status: "Offline", notice: "Offline. Reconnecting…", unsent: 2 });
+    await screenshot("4-offline", tab);
+  });
+  await agreeAndClose(tab, "5-online-again");
+  const fresh = await openTab("jo");
+  await untilShows(fresh, { text: expect.stringContaining("Hello world ") });
+  expect((await tabs[0]?.shown())?.messages.slice(-2)).toEqual(messages.slice(-2));
+  await fresh.page.close();
+}
+
+async function changeUser(): Promise<void> {
+  const [owner, { tab, offline }] = [tabs[0] as Tab, await openLinkedTab()];
+  const become = (name: string) => tab.changeUser(name, tokens.get(name) ?? "");
+  await offline(async () => {
+    await tab.edit("UNSENT", 0);
+    await tab.say("UNSENT");
+    await untilShows(tab, { status: "Offline", unsent: 1 });
+    await become(STRANGER);
+    await untilShows(tab, { text: "", messages: [], unsent: 0, here: [], carets: [] });
+  });
+  const refused = { status: expect.stringContaining("member of this document"), notice: "" };
+  await untilShows(tab, refused);
+  const others = tabs.slice(1).map(({ name }) => name);
+  await untilShows(owner, { here: [...others, STRANGER].sort(), carets: others.sort() });
+  words.push("SECRET");
+  messages.push("after the secret");
+  await owner.edit("SECRET", 0);
+  await untilShows(tabs[1] as Tab, { text: expect.stringContaining("SECRET") });
+  await owner.say("after the secret");
+  await untilShows(tab, { messages: expect.arrayContaining(["after the secret"]) });
+  expect(await tab.shown()).toMatchObject({ text: "", carets: [] });
+  await screenshot("6-another-user", tab);
+  // The chat has reported its dropped message. To agree, no tab may have that or the dropped edit.
+  expect(tab.errors.splice(0)).toHaveLength(1);
+  await become("jo");
+  await untilShows(tab, { status: "Saved" });
+  await agreeAndClose(tab, "7-the-first-user-again");
+}
+
+async function deployBadly(): Promise<void> {
+  const bug = 'if (Date.now() > 0) throw new TypeError("a bad deploy");';
+  const methods = { "doc.ts": "member(): Promise<string> {", "room.ts": "history() {" };
+  const places = Object.entries(methods);
+  for (const [file, head] of places) await example.edit(file, head, head + bug);
+  try {
+    await replaceClasses();
+    await untilEach("the failure", async ({ page }) => {
+      const failures = page.locator("#document > [role=alert], #connection:not(:empty)");
+      expect(await failures.count()).toBe(2);
+    });
+    await screenshot("8-a-bad-deploy", tabs[0]);
+  } finally {
+    for (const [file] of places) await example.edit(file, bug, "");
+    await replaceClasses();
+  }
+  await untilAgreed();
+  await workDuring(() => Promise.resolve());
+  await screenshot("9-after-the-revert", tabs[0]);
 }
 
 async function removeMember(): Promise<void> {
@@ -259,8 +381,8 @@ async function removeMember(): Promise<void> {
   await removed.page.getByText(message).waitFor();
   const { text, carets } = await removed.shown();
   expect([received.includes("LATE"), text.includes("LATE"), carets]).toEqual([false, false, []]);
-  await screenshot("4-the-owner", owner);
-  await screenshot("5-the-removed-member", removed);
+  await screenshot("10-the-owner", owner);
+  await screenshot("11-the-removed-member", removed);
   process.stderr.write(`live: ${words.length} edits, ${messages.length} messages\n`);
 }
 

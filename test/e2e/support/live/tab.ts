@@ -6,6 +6,8 @@ export interface Shown {
   readonly text: string;
   /** "Saved", or the provider's other status or error. */
   readonly status: string;
+  /** The chat's notice that it is offline or has failed; empty while it works. */
+  readonly notice: string;
   readonly messages: readonly string[];
   readonly unsent: number;
   /** The others in the chat, and those whose caret is in the document; both sorted. */
@@ -15,19 +17,22 @@ export interface Shown {
 
 const SHOWN = `(() => {
   const all = (selector) => [...document.querySelectorAll(selector)];
+  const here = all("#here")[0]?.textContent ?? "";
   return {
     text: all("#editor")[0].value,
     status: all("#document > p")[0].textContent,
+    notice: all("#connection")[0]?.textContent ?? "no chat",
     messages: all("#messages p").map((one) => one.textContent),
     unsent: all("#outbox li").length,
-    here: all("#here")[0].textContent.replaceAll(" (typing)", "").split(", ").slice(1).sort(),
+    here: here.replaceAll(" (typing)", "").split(", ").slice(1).sort(),
     carets: all("mark").map((one) => one.dataset.user.replace("login:", "")).sort(),
   };
 })()`;
 
 /** A tab. Use {@link Tab.open}. */
 export class Tab {
-  readonly name: string;
+  /** The user. `changeUser` sets it. */
+  name: string;
   readonly page: Page;
   /** Every socket that the page has tried to open. */
   readonly sockets: WebSocket[] = [];
@@ -54,6 +59,7 @@ export class Tab {
     const tab = new Tab(name, await context.newPage());
     await tab.page.goto(url);
     await tab.page.getByText("Saved", { exact: true }).waitFor();
+    await tab.page.locator("#text").waitFor();
     return tab;
   }
 
@@ -75,6 +81,21 @@ export class Tab {
       area.setSelectionRange(at, at);
       document.execCommand("insertText", false, "${word} ");
     })()`);
+  }
+
+  /** Types at the start of the document, with one edit for each key. */
+  async type(text: string): Promise<void> {
+    await this.page.locator("#editor").press("Control+Home");
+    await this.page.keyboard.type(text);
+  }
+
+  /** Gives the page's client another token, without a reload. */
+  async changeUser(name: string, token: string): Promise<void> {
+    this.name = name;
+    await this.page.evaluate(`new Promise((resolve) => {
+      addEventListener("hashchange", () => resolve(), { once: true });
+      location.hash = "${token}";
+    })`);
   }
 
   async say(text: string): Promise<void> {

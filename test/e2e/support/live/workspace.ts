@@ -1,27 +1,35 @@
 // The examples document and chat as one project. Its page shows both of their components with one
-// client, so that a tab has three feeds and two memberships.
+// client, so that a tab has three feeds, two memberships and a watch.
 import { appendFile, cp, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { Example, EXAMPLES } from "#test/guides/examples/project.ts";
 
+/** The address has the token after "#", and may name another gateway after "?". */
 const MAIN = `import { connect } from "oaas/client";
+import { useWatch } from "oaas/react";
 import { createRoot } from "react-dom/client";
 
 import { Chat } from "./chat.tsx";
 import { Editor } from "./editor.tsx";
 
 const { gateway, namespace } = await (await fetch("config.json")).json();
-const client = connect({ url: gateway, namespace, token: location.hash.slice(1), retryMs: Infinity });
+const [url, token] = [location.search.slice(1) || gateway, location.hash.slice(1)];
+const client = connect({ url, namespace, token, retryMs: Infinity, ordered: true });
+onhashchange = () => client.authenticate(location.hash.slice(1));
 const [remote, room] = [client.object("document.Doc", "notes"), client.object("document.Room", "general")];
-const userId = await remote.open();
 const onError = (error) => error && console.error(error);
-createRoot(document.querySelector("main")).render(
-  <>
-    <Editor remote={remote} userId={userId} />
-    <Chat room={room} userId={userId} onError={onError} />
-  </>,
-);
+// The editor stays mounted through a change of user, so it must forget by itself.
+function Page() {
+  const userId = useWatch(room, "me").data?.id;
+  return (
+    <>
+      <Editor remote={remote} userId={userId} />
+      {userId && <Chat key={userId} room={room} userId={userId} onError={onError} />}
+    </>
+  );
+}
+createRoot(document.querySelector("main")).render(<Page />);
 `;
 
 /** Ten blinking carets would keep a small machine busy. */
