@@ -13,7 +13,6 @@ type Config = { gateway: string; namespace?: string; oidc?: Oidc };
 
 /** The token is in sessionStorage, so it survives a reload and ends with the tab. */
 const TOKEN = "chat.token";
-const NAME = new URLSearchParams(location.search).get("room") || "general";
 const root = createRoot(document.querySelector("main")!);
 let config: Config | undefined;
 /** The client of the user. `enter` sets it, and `signOut` closes and clears it. */
@@ -34,17 +33,19 @@ function enter(token: string): void {
   client = own;
   // Closing a client rejects its waiting calls, and those errors are not for the next user.
   const onError = (error?: unknown): void => void (client === own && report(error));
-  root.render(<Page room={own.object<Room>("chat.Room", NAME)} onError={onError} />);
+  const name = new URLSearchParams(location.search).get("room") || "general";
+  root.render(<Page name={name} room={own.object<Room>("chat.Room", name)} onError={onError} />);
 }
 
-function Page({ room, onError }: { room: Remote<Room>; onError: typeof report }): ReactNode {
+function Page(props: { name: string; room: Remote<Room>; onError: typeof report }): ReactNode {
+  const { name, room, onError } = props;
   const { data: user, connection } = useWatch(room, "me");
   const refusal = connection.state === "failed" ? connection.error : undefined;
   useEffect(() => onError(refusal), [refusal, onError]);
   return (
     <>
       <header>
-        <h2>#{NAME}</h2>
+        <h2>#{name}</h2>
         <span id="user">{user?.name}</span>
         <button id="sign-out" onClick={() => signOut()}>
           Sign out
