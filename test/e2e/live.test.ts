@@ -197,19 +197,24 @@ async function workDuring(fault: () => Promise<void>): Promise<void> {
   await untilAgreed();
 }
 
-/** Every tab has every edit and message once, in the same order, and sees all other tabs. */
-async function untilAgreed(): Promise<void> {
+/**
+ * Every tab has every edit and message once, in the same order, and sees all other tabs. A `late`
+ * tab has loaded only the latest messages.
+ */
+async function untilAgreed(late?: Tab): Promise<void> {
   const all = await untilEach("all edits, messages and members", async (tab) => {
     const shown = await tab.shown();
     const others = tabs.flatMap(({ name }) => (name === tab.name ? [] : [name])).sort();
     expect(shown).toMatchObject({ status: "Saved", notice: "", unsent: 0 });
     expect(shown).toMatchObject({ here: others, carets: others });
     expect(shown.text.trimEnd().split(" ").sort()).toEqual(words.toSorted());
-    expect(shown.messages.toSorted()).toEqual(messages.toSorted());
+    if (tab === late) expect(shown.messages.at(-1)).toBe(messages.at(-1));
+    else expect(shown.messages.toSorted()).toEqual(messages.toSorted());
     return shown;
   });
-  const contentOf = (shown: Shown | undefined) => [shown?.text, shown?.messages];
-  for (const shown of all) expect(contentOf(shown)).toEqual(contentOf(all[0]));
+  for (const { text, messages: own } of all) {
+    expect([text, own]).toEqual([all[0]?.text, all[0]?.messages.slice(-own.length)]);
+  }
   expect(tabs.flatMap(({ errors }) => errors)).toEqual([]);
 }
 
@@ -270,7 +275,7 @@ async function agreeAndClose(tab: Tab, shot: string): Promise<void> {
   await tab.edit(word, 0);
   tabs.push(tab);
   try {
-    await untilAgreed();
+    await untilAgreed(tab);
     await screenshot(shot, tab);
   } finally {
     await tabs.pop()?.page.close();
