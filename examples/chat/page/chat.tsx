@@ -8,6 +8,7 @@ import type Room from "../room.ts";
 type Props = { room: Remote<Room>; userId: string; onError: (error?: unknown) => void };
 type Unsent = { key: string; text: string; hasFailed?: boolean };
 
+/** The notice while the client reconnects. */
 export const OFFLINE = "Offline. Reconnecting…";
 
 /**
