@@ -43,7 +43,7 @@ const command = new Command("sim")
   .option("--workers <count>", "processes; one per core if not given", count)
   .option("--bug <name>", "with a deliberate bug")
   .option("--trace", "print every request of --seed", false)
-  .option("--release <revision>", "calls: run the programs of this commit")
+  .option("--release <revision>", "calls, client: run the programs of this commit")
   .option("--upgrade", "calls: upgrade from --release during each seed", false)
   .option("--story <name>", "calls: run a written plan; operators: git runs only that world")
   .option("--shrink", "calls: trace the smallest program with which --seed fails", false)
@@ -51,9 +51,13 @@ const command = new Command("sim")
 const [name = ""] = command.args;
 const flags = command.opts<Flags>();
 const isGitStory = name === "operators" && flags.story === "git";
-const asked = flags.release ?? (isGitStory ? undefined : flags.story);
-if (name !== "calls" && (asked !== undefined || flags.shrink)) {
-  command.error("only the simulation calls takes --release, --story and --shrink");
+const hasStory = flags.story !== undefined && !isGitStory;
+if (name !== "calls" && (hasStory || flags.shrink || flags.upgrade)) {
+  command.error("only the simulation calls takes --story, --shrink and --upgrade");
+}
+const isOfSources = name === "calls" || name === "client";
+if (!isOfSources && flags.release !== undefined) {
+  command.error("only the simulations calls and client take --release");
 }
 if (flags.upgrade && flags.release === undefined) command.error("--upgrade needs --release");
 const story = flags.story === undefined ? {} : { story: flags.story };
@@ -63,7 +67,7 @@ const tree =
     : { sources: await sourcesAt(flags.release), upgrades: flags.upgrade };
 const oldRule = OLD_RULES[name]?.find(({ id }) => id === flags.bug);
 const bug = oldRule === undefined ? flags.bug : undefined;
-if (name === "calls" && bug !== undefined) {
+if (isOfSources && bug !== undefined) {
   command.error(`no such bug; there are: ${OLD_RULES[name]?.map(({ id }) => id).join(", ")}`);
 }
 if (oldRule !== undefined) {

@@ -20,7 +20,7 @@ export interface SeedOptions {
   /** Name of a deliberate bug. */
   readonly bug?: string;
   readonly traceAll?: boolean;
-  /** Only `calls`: the root of another tree whose programs run instead of ours. */
+  /** Only `calls` and `client`: the root of another tree whose programs run instead of ours. */
   readonly sources?: string;
   /** Only `calls`: the programs of `sources` are replaced by ours during each seed. */
   readonly upgrades?: boolean;
@@ -43,6 +43,7 @@ export interface Suite {
 /** The path of each suite's module, relative to this file. */
 export const SUITES: Readonly<Record<string, string>> = {
   calls: "../calls/suite.ts",
+  client: "../client/suite.ts",
   copies: "../operators/copies/suite.ts",
   goals: "../goals/suite.ts",
   odgm: "../odgm/suite.ts",
