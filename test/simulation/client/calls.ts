@@ -4,7 +4,7 @@ import type { CallError } from "#workloads/sdk/client/index.ts";
 import { argumentOf, CHUNKS, RETRY_AFTER_MS_MAX } from "./gateway.ts";
 import type { Asked } from "./network.ts";
 import type { Page, Shop } from "./page.ts";
-import { ANONYMOUS } from "./tokens.ts";
+import { ANONYMOUS, LOGIN_DOWN } from "./tokens.ts";
 
 /** A call that a page wants to make. */
 export interface Wish {
@@ -24,8 +24,8 @@ const PROMPT_MS = 1_000;
 /** What is known about a call. Each time is Infinity until its event, and is then never changed. */
 interface Call extends Wish {
   readonly user: string;
-  /** `Login.changes` when it was made, or -1 if the client could not know the user by then. */
-  readonly changes: number;
+  /** `Login.era` when it was made. */
+  readonly era: number;
   readonly madeAtMs: number;
   /** The earlier calls that held it back when it was made. */
   readonly blockers: readonly Call[];
@@ -79,7 +79,7 @@ export class Calls {
     const call: Call = {
       ...wish,
       user: login.user,
-      changes: login.isKnown ? login.changes : -1,
+      era: login.era,
       madeAtMs: scene.nowMs,
       blockers: this.#holding(wish, scene.nowMs).filter((one) => releaseOf(one) === Infinity),
       sentAtMs: Infinity,
@@ -102,8 +102,9 @@ export class Calls {
     } catch (cause: unknown) {
       const isAborted = aborting.signal.aborted && cause === aborting.signal.reason;
       const error = cause instanceof this.#page.sdk.CallError ? cause : undefined;
-      call.outcome = isAborted ? "aborted" : (error?.code ?? String(cause));
-      if (!isAborted && !this.#mayReject(call, error)) {
+      const fault = cause === LOGIN_DOWN ? { status: 0, code: "TOKEN_FAILED" } : error;
+      call.outcome = isAborted ? "aborted" : (fault?.code ?? String(cause));
+      if (!isAborted && !this.#mayReject(call, fault)) {
         scene.fail("gave-up", `${nameOf(call)} has rejected with ${call.outcome}`);
       }
     }
@@ -205,11 +206,11 @@ export class Calls {
     );
   }
 
-  #mayReject(call: Call, error: CallError | undefined): boolean {
+  #mayReject(call: Call, error: Pick<CallError, "status" | "code"> | undefined): boolean {
     const { scene, login, retryMs, admitsAnonymous } = this.#page;
     if (error === undefined) return false;
     const { code, status } = error;
-    const hasLeft = this.isClosed || call.changes !== login.changes;
+    const hasLeft = this.isClosed || call.era !== login.changes;
     if (code === "CLOSED") return this.isClosed;
     if (code === "CALLER_CHANGED") return hasLeft;
     const isRefused =

@@ -12,6 +12,14 @@ import { View } from "./view.ts";
 
 /** The faults of one moment. */
 export const BLOWS = ["silence", "expired-token", "authenticate", "other-token", "close"] as const;
+/** The faults among which a change of user is hardest to follow. */
+const OF_IDENTITY = [
+  "token-throws",
+  "token-hangs",
+  "token-slow",
+  "outage",
+  "authenticate",
+] as const;
 const OBJECTS = ["a", "a", "b"] as const;
 /** Two users differ only in their issuer. */
 const USERS = ["ann@x", "bob@x", "ann@y", ANONYMOUS] as const;
@@ -62,7 +70,9 @@ export class Director {
     const dice = this.#dice;
     const { kernel } = this.#scene;
     // A seed with few kinds of faults has each of them often.
-    const kinds = [...SPELLS, ...BLOWS].filter(() => dice.chance(0.35));
+    const kinds = dice.chance(0.3)
+      ? [...OF_IDENTITY.filter(() => dice.chance(0.5)), "other-token" as const]
+      : [...SPELLS, ...BLOWS].filter(() => dice.chance(0.35));
     this.#checkClaims();
     for (let step = 0; step < steps; step += 1) {
       const kind = kinds[dice.between(0, kinds.length)];
@@ -232,6 +242,7 @@ export class Director {
     while (this.#calls.open.length > 0 && scene.nowMs < endMs) await kernel.sleep(5_000);
     for (const name of this.#calls.open) scene.fail("settle", `${name} has never settled`);
     for (const object of new Set(OBJECTS)) gateway.write(object, { id: 0, user: "another page" });
+    for (const view of this.#views) view.move();
     void this.#call({ object: "a", method: "write", ms: 1 });
     await this.#checkViews();
     if (!this.#canClose || this.#calls.isClosed || client.connection.state === "live") return;

@@ -3,6 +3,8 @@ import type { Dice, Scene } from "./scene.ts";
 
 /** The user without a token. */
 export const ANONYMOUS = "anonymous";
+/** The exception of the token function. */
+export const LOGIN_DOWN = new TypeError("the login cannot be reached");
 /** The client asks the function at most this often before it delivers events. */
 const RECHECK_MS = 1_000;
 const DEV_PREFIX = "dev.as.";
@@ -53,6 +55,11 @@ export class Login {
     this.#latencyMs = dice.pick([0, 0, 300]);
   }
 
+  /** The number of changes, or -1 while the client cannot know of the last one. */
+  get era(): number {
+    return this.isKnown ? this.changes : -1;
+  }
+
   /** Whether tokens have expired within the last seven seconds. */
   get isExpiring(): boolean {
     const ageMs = this.#scene.nowMs % this.#lifeMs;
@@ -92,7 +99,7 @@ export class Login {
     if (ms > 0) await scene.kernel.sleep(ms);
     if (throws) {
       onThrown?.();
-      throw new TypeError("the login cannot be reached");
+      throw LOGIN_DOWN;
     }
     if (isSlow && dice.chance(0.5)) ({ user } = session);
     this.isKnown ||= !isSlow && changes === this.changes;

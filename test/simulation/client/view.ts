@@ -3,6 +3,7 @@ import type { Connection } from "#workloads/sdk/client/index.ts";
 
 import { itemsOf, type ViewRoute } from "./gateway.ts";
 import type { Page, Shop } from "./page.ts";
+import { LOGIN_DOWN } from "./tokens.ts";
 
 /** The longest time for which a view may claim to be live while it is cut off or behind. */
 const STALE_MS = 25_000;
@@ -12,7 +13,7 @@ export interface ViewWish {
   readonly id: number;
   readonly object: string;
   readonly route: ViewRoute;
-  /** If true, the page gives no `onConnection`, and subscribes again after a `CallError`. */
+  /** If true, the page gives no `onConnection`, and subscribes again after an error. */
   readonly isPlain: boolean;
 }
 
@@ -31,6 +32,8 @@ export class View {
   /** When it has last yielded, changed its state, or been seen up to date. */
   #movedAtMs = 0;
   #ownState = 0;
+  /** `Login.era` when the own state was set. A new caller begins without a state. */
+  #movedInEra = -1;
   #setState: ((state: string) => void) | undefined;
 
   constructor(page: Page, wish: ViewWish) {
@@ -49,6 +52,7 @@ export class View {
   /** Gives the own member of a presence a new state. */
   move(): void {
     this.#ownState += 1;
+    this.#movedInEra = this.#page.login.era;
     this.#setState?.(String(this.#ownState));
   }
 
@@ -75,15 +79,16 @@ export class View {
     const { scene, gateway, login } = this.#page;
     const [shown, truth] = [this.#shown?.join(), this.#truth().join()];
     const own = `${login.user}:${this.#ownState}`;
-    const members = gateway.membersOf(this.wish.id);
+    const members = gateway.membersOf(this.wish.id).join();
+    const isNew = this.#movedInEra !== login.changes && members === `${login.user}:null`;
     if (shown !== truth || this.hasEnded) {
       const how = this.hasEnded ? "has ended with" : "shows";
       scene.fail(
         "view",
         `${this.#name} ${how} [${shown?.slice(-40)}], and the server has [${truth.slice(-40)}]`,
       );
-    } else if (this.wish.route === "presence" && members.join() !== own) {
-      scene.fail("view", `${this.#name} is present as [${members.join()}], and not as ${own}`);
+    } else if (this.wish.route === "presence" && members !== own && !isNew) {
+      scene.fail("view", `${this.#name} is present as [${members}], and not as ${own}`);
     } else if ((this.#state ?? "live") !== "live") {
       scene.fail("view", `${this.#name} is up to date, but "${this.#state}"`);
     }
@@ -101,8 +106,7 @@ export class View {
         return await this.#read();
       } catch (cause: unknown) {
         scene.note(`${this.#name} throws ${String(cause)}`);
-        if (!this.wish.isPlain || !(cause instanceof sdk.CallError)) return;
-        if (cause.code === "CLOSED") return;
+        if (!this.wish.isPlain || !(cause instanceof sdk.CallError || cause === LOGIN_DOWN)) return;
       }
       await scene.kernel.sleep(5_000);
     }
@@ -125,7 +129,7 @@ export class View {
     } else {
       const member = sdk.presence(shop).enter(argument, options);
       this.#setState = member.set;
-      member.set(String(this.#ownState));
+      this.move();
       for await (const others of member) {
         const sorted = others.toSorted((a, b) => Number(a.id) - Number(b.id));
         this.#show(sorted.map(({ state, user }) => state ?? `${user}:self`));
