@@ -18,10 +18,12 @@ export interface Wish {
 
 /** A stream has passed the order before it waits for the handshake of its socket. */
 const HANDSHAKE_MS = 3_100;
+/** An attempt that stays without an answer for this long has failed. */
+const SILENCE_MS = 35_000;
 /** Without faults, a call that nothing holds back is sent within this time. */
 const PROMPT_MS = 1_000;
 
-/** What is known about a call. Each time is Infinity until its event, and is then never changed. */
+/** What is known about a call. Each time is Infinity until its event. */
 interface Call extends Wish {
   readonly user: string;
   /** `Login.era` when it was made. */
@@ -30,7 +32,7 @@ interface Call extends Wish {
   /** The earlier calls that held it back when it was made. */
   readonly blockers: readonly Call[];
   sentAtMs: number;
-  /** When the client was first told of a failure. */
+  /** When the client is first told of a failure, or its first attempt will count as silent. */
   failedAtMs: number;
   /** When the client was told that it is stored, or that its stream has begun. */
   storedAtMs: number;
@@ -119,6 +121,7 @@ export class Calls {
     const { nowMs } = scene;
     this.#byKey.set(asked.headers["idempotency-key"] ?? "", call);
     call.sentAtMs = Math.min(call.sentAtMs, nowMs);
+    if (call.method !== "tell") call.failedAtMs = Math.min(call.failedAtMs, nowMs + SILENCE_MS);
     const knownMs = call.method === "tell" ? Math.max(call.madeAtMs, nowMs - HANDSHAKE_MS) : nowMs;
     const holding = this.#holding(call, knownMs);
     // The page learns of a call's end a few microtasks after the client.
@@ -165,7 +168,11 @@ export class Calls {
 
   /** For a seed without faults: only strict order delays a call, and a `pay` only until stored. */
   checkPace(): void {
-    for (const call of this.#all.values()) {
+    const all = [...this.#all.values()];
+    for (const call of all) {
+      // The client cannot tell a slow method from a dead connection.
+      const silent = all.filter((one) => one.failedAtMs <= Math.min(releaseOf(one), call.sentAtMs));
+      if (silent.some(({ object }) => object === call.object)) continue;
       const ends = call.blockers.map((one) =>
         one.method === "pay" ? one.sentAtMs : one.endedAtMs,
       );
