@@ -1,7 +1,7 @@
 // The calls of a page, and the checks of their order, their effects and their ends.
 import type { CallError } from "#workloads/sdk/client/index.ts";
 
-import { argumentOf, CHUNKS, RETRY_AFTER_MS_MAX } from "./gateway.ts";
+import { argumentOf, CHUNKS, DURABLE_WAIT_MS, RETRY_AFTER_MS_MAX } from "./gateway.ts";
 import type { Asked } from "./network.ts";
 import type { Page, Shop } from "./page.ts";
 import { ANONYMOUS, LOGIN_DOWN } from "./tokens.ts";
@@ -52,6 +52,8 @@ export class Calls {
   readonly #page: Page;
   readonly #all = new Map<number, Call>();
   readonly #byKey = new Map<string, Call>();
+  /** When each attempt was sent whose call was holding back later ones. */
+  readonly #holdingSinceMs = new Map<Asked, number>();
   /** The last call, and the task that has made it. */
   #newest: { readonly call: Call; readonly task: number } | undefined;
 
@@ -122,6 +124,7 @@ export class Calls {
     this.#byKey.set(asked.headers["idempotency-key"] ?? "", call);
     call.sentAtMs = Math.min(call.sentAtMs, nowMs);
     if (call.method !== "tell") call.failedAtMs = Math.min(call.failedAtMs, nowMs + SILENCE_MS);
+    if (this.#holds(call, nowMs)) this.#holdingSinceMs.set(asked, nowMs);
     const knownMs = call.method === "tell" ? Math.max(call.madeAtMs, nowMs - HANDSHAKE_MS) : nowMs;
     const holding = this.#holding(call, knownMs);
     // The page learns of a call's end a few microtasks after the client.
@@ -138,6 +141,7 @@ export class Calls {
     const { nowMs } = this.#page.scene;
     // A stream that has begun can end with a 401, which is no answer of its own.
     if (status !== 0) call.refusals = status === 401 ? call.refusals + 1 : 0;
+    if (status === 202) this.#checkStored(call, asked);
     if (status === 202 || (status === 200 && call.method === "tell")) {
       call.storedAtMs = Math.min(call.storedAtMs, nowMs);
     } else if (status !== 200) call.failedAtMs = Math.min(call.failedAtMs, nowMs);
@@ -182,6 +186,14 @@ export class Calls {
     }
   }
 
+  /** A call that holds back others must learn at once that it is stored, and not by a timeout. */
+  #checkStored(call: Call, asked: Asked): void {
+    const { scene } = this.#page;
+    const forMs = scene.nowMs - (this.#holdingSinceMs.get(asked) ?? Infinity);
+    if (forMs < DURABLE_WAIT_MS || call.storedAtMs < Infinity) return;
+    scene.fail("pace", `${nameOf(call)} has held its object for ${forMs} ms after it was stored`);
+  }
+
   async #run(call: Call, signal: AbortSignal): Promise<string> {
     const { sdk, client, login, scene } = this.#page;
     const { id, ms, method } = call;
@@ -207,10 +219,12 @@ export class Calls {
     const all = [...this.#all.values()];
     const at = all.findIndex((one) => one.id === id);
     return (at < 0 ? all : all.slice(0, at)).filter(
-      (one) =>
-        one.object === object &&
-        (this.#page.isOrdered || one.failedAtMs < knownMs || one.blockers.length > 0),
+      (one) => one.object === object && this.#holds(one, knownMs),
     );
+  }
+
+  #holds(call: Call, knownMs: number): boolean {
+    return this.#page.isOrdered || call.failedAtMs < knownMs || call.blockers.length > 0;
   }
 
   #mayReject(call: Call, error: Pick<CallError, "status" | "code"> | undefined): boolean {

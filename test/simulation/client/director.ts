@@ -21,8 +21,11 @@ const OF_IDENTITY = [
   "authenticate",
 ] as const;
 const OBJECTS = ["a", "a", "b"] as const;
+const ELSEWHERE = { id: 0, user: "another page" };
 /** Two users differ only in their issuer. */
 const USERS = ["ann@x", "bob@x", "ann@y", ANONYMOUS] as const;
+/** The delay of an aimed event, which is longer than the client trusts a token. */
+const AIM_MS = 2_000;
 /** The time for views to heal: 45 s for a silent head, a pause, and a margin. */
 const HEAL_MS = 70_000;
 /** The time for calls to settle. Slow methods take turns, and silences double. */
@@ -36,6 +39,7 @@ export class Director {
   readonly #scene: Scene;
   /** Draws only what the page and the faults do, so that every client meets the same story. */
   readonly #dice: Dice;
+  readonly #aims: Dice;
   readonly #network: Network;
   readonly #calls: Calls;
   readonly #views = new Set<View>();
@@ -48,6 +52,7 @@ export class Director {
     const [dice, luck] = [new Dice(seededRng(~seed)), new Dice(seededRng(seed ^ 0x5bd1e995))];
     this.#scene = scene;
     this.#dice = dice;
+    this.#aims = new Dice(seededRng(seed ^ 0x27d4eb2f));
     this.#isHealthy = dice.chance(0.08);
     const lifeMs = this.#isHealthy ? 1e9 : dice.pick([20_000, 60_000, 1e9]);
     const [hasSockets, isPage, ordered] = [dice.chance(0.75), dice.chance(0.5), dice.chance(0.3)];
@@ -81,6 +86,7 @@ export class Director {
       else await this.#act();
       await kernel.sleep(dice.between(1, dice.pick([50, 1_000, 5_000, 15_000])));
     }
+    await kernel.sleep(AIM_MS);
     await kernel.sleep(
       Math.max(0, ...[...this.#scene.untilMs.values()].map((ms) => ms - kernel.nowMs)),
     );
@@ -143,13 +149,14 @@ export class Director {
       "type",
       "write",
       "read",
+      "read",
       "pay",
       "tell",
       "other",
       "other",
     ] as const);
     for (const view of this.#views) view.move();
-    if (act === "other") return gateway.write(object, { id: 0, user: "another page" });
+    if (act === "other") return gateway.write(object, ELSEWHERE);
     if (act === "type") {
       for (let keys = dice.between(2, 6); keys > 0; keys -= 1) {
         void this.#call({ object, method: "write", ms: 1 });
@@ -157,12 +164,13 @@ export class Director {
       }
       return;
     }
-    const isSlow = act !== "pay" && dice.chance(0.25);
+    const isSlow = act !== "pay" && dice.chance(0.35);
     const ms = isSlow ? dice.between(36_000, 120_000) : dice.between(1, 1_000);
     const abortAfterMs = dice.chance(0.15) ? dice.between(0, dice.pick([50, 20_000])) : undefined;
-    const usesStart = act !== "tell" && dice.chance(0.25);
+    const usesStart = act !== "tell" && dice.chance(isSlow ? 0.5 : 0.25);
     if (isSlow) this.#scene.count("slow-method");
     if (abortAfterMs !== undefined) this.#scene.count("abort");
+    if (isSlow && usesStart) this.#aim(() => this.#inject("outage", this.page.retryMs + 10_000));
     void this.#call({
       object,
       method: act,
@@ -179,16 +187,25 @@ export class Director {
       .then(() => gateway.confirm(id));
   }
 
+  /** In half of the cases, meets a rare state with the event that tests it. */
+  #aim(event: () => void): void {
+    if (!this.#isHealthy && this.#aims.chance(0.5)) this.#scene.kernel.after(AIM_MS, event);
+  }
+
+  #writeElsewhere(): void {
+    for (const object of new Set(OBJECTS)) this.page.gateway.write(object, ELSEWHERE);
+  }
+
   #call(wish: Omit<Wish, "id">): Promise<void> {
     return this.#calls.make({ ...wish, id: ++this.#lastId });
   }
 
-  #inject(kind: (typeof SPELLS | typeof BLOWS)[number]): void {
+  #inject(kind: (typeof SPELLS | typeof BLOWS)[number], forMs?: number): void {
     const [scene, dice, { login, gateway }] = [this.#scene, this.#dice, this.page];
-    const [user, isRare] = [dice.pick(USERS), dice.chance(0.3)];
-    const ms = dice.between(500, dice.pick([3_000, 3_000, 20_000, 90_000]));
-    if (kind === "authenticate" || kind === "other-token") return this.#changeUser(kind, user);
-    if (kind === "close" && !(isRare && this.#canClose)) return;
+    if (kind === "authenticate" || kind === "other-token")
+      return this.#changeUser(kind, dice.pick(USERS));
+    if (kind === "close" && !(dice.chance(0.3) && this.#canClose)) return;
+    const ms = forMs ?? dice.between(500, dice.pick([3_000, 3_000, 20_000, 90_000]));
     const spell = SPELLS.find((one) => one === kind);
     scene.count(kind, spell === undefined ? "" : `for ${ms} ms`);
     if (spell !== undefined) scene.untilMs.set(spell, scene.nowMs + ms);
@@ -209,6 +226,7 @@ export class Director {
       if (!login.isKnown || user === login.user) return;
       scene.count("other-token", user);
       login.change(user);
+      this.#aim(() => this.#writeElsewhere());
       return;
     }
     scene.count(user === ANONYMOUS ? "sign-out" : how, user);
@@ -227,7 +245,7 @@ export class Director {
   }
 
   async #heal(): Promise<void> {
-    const { scene, login, client, gateway, admitsAnonymous } = this.page;
+    const { scene, login, client, admitsAnonymous } = this.page;
     const { kernel } = scene;
     scene.note("the faults have ended");
     if (login.user === ANONYMOUS && !admitsAnonymous) {
@@ -241,7 +259,7 @@ export class Director {
     await this.#checkViews();
     while (this.#calls.open.length > 0 && scene.nowMs < endMs) await kernel.sleep(5_000);
     for (const name of this.#calls.open) scene.fail("settle", `${name} has never settled`);
-    for (const object of new Set(OBJECTS)) gateway.write(object, { id: 0, user: "another page" });
+    this.#writeElsewhere();
     for (const view of this.#views) view.move();
     void this.#call({ object: "a", method: "write", ms: 1 });
     await this.#checkViews();

@@ -32,7 +32,7 @@ export const CHUNKS = 3;
 export const RETRY_AFTER_MS_MAX = 3_000;
 const HEARTBEAT_MS = 15_000;
 /** A durable call that has not ended shortly before the request's timeout is answered with 202. */
-const DURABLE_WAIT_MS = 29_000;
+export const DURABLE_WAIT_MS = 29_000;
 const BUSY = ["503 NO_LEADER", "503 OVERLOADED", "429 RATE_LIMITED", "429 FUNCTION_BUSY"] as const;
 
 /** A call under its key. */

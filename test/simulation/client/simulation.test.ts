@@ -9,7 +9,8 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import type { SeedOptions, SeedReport } from "../run/suite.ts";
 
 const WORKER = join(import.meta.dirname, "../run/worker.ts");
-const SEEDS = Array.from({ length: 10 }, (_, at) => at + 1);
+/** The seeds in which run/old-rules.test.ts expects each deliberate bug to fail. */
+const SEEDS = Array.from({ length: 20 }, (_, at) => at + 1);
 
 let worker: ChildProcess;
 

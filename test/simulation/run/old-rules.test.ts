@@ -1,4 +1,4 @@
-// Tests that the simulations notice each of the rules that lead to long outages.
+// Tests that the simulations notice each of the rules that lead to long outages or wrong pages.
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 
@@ -22,12 +22,37 @@ const SEEDS: Readonly<Record<string, number>> = {
   "calls runner-never-pings": 5,
 };
 
-const all = Object.entries(OLD_RULES).flatMap(([name, rules]) => rules.map(({ id }) => [name, id]));
+/** The invariant that each rule of the client breaks within the first twenty seeds. */
+const INVARIANTS: Readonly<Record<string, string>> = {
+  "retries-in-any-order": "held",
+  "held-calls-race": "held",
+  "ignores-ordered": "held",
+  "holds-until-the-end": "pace",
+  "waits-for-a-dead-connection": "settle",
+  "aborts-a-silent-attempt": "deadline",
+  "polls-give-up": "gave-up",
+  "follows-the-token": "caller",
+  "channels-never-ask": "leak",
+  "feed-keeps-its-cursor": "view",
+  "views-give-up": "view",
+  "trusts-a-silent-channel": "stale",
+  "close-leaves-the-socket": "closed",
+};
+
+const { client = [], ...others } = OLD_RULES;
+const all = Object.entries(others).flatMap(([name, rules]) => rules.map(({ id }) => [name, id]));
 
 it.each(all)("the simulation %s fails with --bug %s", (name = "", id = "") => {
   const story = name === "calls" ? ["--story", "overload"] : [];
   const args = [MAIN, name, ...story, "--seed", String(SEEDS[`${name} ${id}`]), "--bug", id];
   const { status, stdout } = spawnSync(process.execPath, args, { encoding: "utf8" });
   expect(stdout).toMatch(/^ {2}(progress|goodput|waste|turns): /m);
+  expect(status).toBe(1);
+});
+
+it.each(client.map(({ id }) => id))("the simulation client fails with --bug %s", (id) => {
+  const args = [MAIN, "client", "--seeds", "20", "--workers", "1", "--bug", id];
+  const { status, stdout } = spawnSync(process.execPath, args, { encoding: "utf8" });
+  expect(stdout).toContain(`\n  ${INVARIANTS[id]}: `);
   expect(status).toBe(1);
 });

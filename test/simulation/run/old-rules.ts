@@ -1,11 +1,12 @@
-// Rules that lead to long outages, as changes to the sources. `npm run sim -- NAME --bug ID` runs
-// the seeds with one of them, and must fail.
+// Rules that lead to long outages or wrong pages, as changes to the sources.
+// `npm run sim -- NAME --bug ID` runs the seeds with one of them, and must fail.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 /** A change to one source file. */
 export type OldRule = Omit<Mutant, "killers">;
 
 const QUEUE = "workloads/platform/functions/window-queue.ts";
+const CLIENT = "workloads/sdk/client";
 
 const OF_DISKS: readonly OldRule[] = [
   {
@@ -24,8 +25,103 @@ const OF_DISKS: readonly OldRule[] = [
   },
 ];
 
+const OF_CLIENT: readonly OldRule[] = [
+  {
+    id: "retries-in-any-order",
+    breaks: "A call overtakes one that waits for its retry.",
+    file: `${CLIENT}/recovery.ts`,
+    find: "this.place?.fail(BUSY.test(code));",
+    replace: "",
+  },
+  {
+    id: "held-calls-race",
+    breaks: "Calls that were held back are sent all at once.",
+    file: `${CLIENT}/order.ts`,
+    find: "isUnsent && left - leftAtFailure < DRAIN_MAX",
+    replace: "false",
+  },
+  {
+    id: "ignores-ordered",
+    breaks: "Calls overlap in spite of the option.",
+    file: `${CLIENT}/order.ts`,
+    find: "if (isStrict)",
+    replace: "if (false)",
+  },
+  {
+    id: "holds-until-the-end",
+    breaks: "A durable call holds back others after it is stored.",
+    file: `${CLIENT}/attempts.ts`,
+    find: '"oaas-async-if-durable"',
+    replace: '"none"',
+  },
+  {
+    id: "waits-for-a-dead-connection",
+    breaks: "A silent attempt is never repeated.",
+    file: `${CLIENT}/attempts.ts`,
+    find: "transport.answerMs * 2 ** silent.length",
+    replace: "Infinity",
+  },
+  {
+    id: "aborts-a-silent-attempt",
+    breaks: "The deadline of an attempt ends a running method.",
+    file: `${CLIENT}/gateway.ts`,
+    find: "this.send(request, headers, signal)",
+    replace: "this.send(request, headers, AbortSignal.any([signal, AbortSignal.timeout(35_000)]))",
+  },
+  {
+    id: "polls-give-up",
+    breaks: "An outage ends the wait for a stored call.",
+    file: `${CLIENT}/call.ts`,
+    find: "outcome.poll === undefined ? Infinity : undefined",
+    replace: "undefined",
+  },
+  {
+    id: "follows-the-token",
+    breaks: "A waiting write is sent as the next user.",
+    file: `${CLIENT}/recovery.ts`,
+    find: "(this.#caller ??= caller) !== caller",
+    replace: "(this.#caller = caller) !== caller",
+  },
+  {
+    id: "channels-never-ask",
+    breaks: "An open channel keeps serving the former user.",
+    file: `${CLIENT}/events.ts`,
+    find: "await recovery.check(signal)",
+    replace: "undefined",
+  },
+  {
+    id: "feed-keeps-its-cursor",
+    breaks: "A feed keeps the rows of the former user.",
+    file: `${CLIENT}/feed.ts`,
+    find: '() => (cursor = "")',
+    replace: "() => undefined",
+  },
+  {
+    id: "views-give-up",
+    breaks: "One exception of a watched method freezes the page.",
+    file: `${CLIENT}/recovery.ts`,
+    find: "!goesOn && this.#options.onConnection === undefined",
+    replace: "!goesOn",
+  },
+  {
+    id: "trusts-a-silent-channel",
+    breaks: "A view on a dead connection claims to be live.",
+    file: `${CLIENT}/events.ts`,
+    find: "SILENCE_MS = 20_000",
+    replace: "SILENCE_MS = 45_000",
+  },
+  {
+    id: "close-leaves-the-socket",
+    breaks: "A closed client keeps its socket.",
+    file: `${CLIENT}/socket-fallback.ts`,
+    find: "this.#socket?.close();",
+    replace: "",
+  },
+];
+
 /** The rules, by simulation. */
 export const OLD_RULES: Readonly<Record<string, readonly OldRule[]>> = {
+  client: OF_CLIENT,
   odgm: OF_DISKS,
   calls: [
     ...OF_DISKS,
