@@ -138,6 +138,7 @@ export class Director {
       route,
       isPlain: dice.chance(0.2),
     };
+    if (this.#aims.chance(0.3)) this.#aim(() => this.#inject("silence", 0));
     if (!this.#calls.isClosed) this.#views.add(new View(this.page, wish));
   }
 
@@ -157,6 +158,9 @@ export class Director {
     ] as const);
     for (const view of this.#views) view.move();
     if (act === "other") return gateway.write(object, ELSEWHERE);
+    if (this.#scene.has("outage") || this.#scene.has("busy")) {
+      this.#aim(() => this.#changeUser("other-token", this.#aims.pick(USERS)));
+    }
     if (act === "type") {
       for (let keys = dice.between(2, 6); keys > 0; keys -= 1) {
         void this.#call({ object, method: "write", ms: 1 });

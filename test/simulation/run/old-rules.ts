@@ -79,8 +79,8 @@ const OF_CLIENT: readonly OldRule[] = [
     id: "follows-the-token",
     breaks: "A waiting write is sent as the next user.",
     file: `${CLIENT}/recovery.ts`,
-    find: "(this.#caller ??= caller) !== caller",
-    replace: "(this.#caller = caller) !== caller",
+    find: "if (this.#caller !== caller) this.notice();",
+    replace: "this.#caller = caller;",
   },
   {
     id: "channels-never-ask",
