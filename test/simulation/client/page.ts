@@ -23,7 +23,7 @@ export interface Page {
   readonly gateway: Gateway;
   readonly login: Login;
   readonly sdk: typeof Sdk;
-  readonly client: Sdk.Client;
+  readonly client: ReturnType<typeof Sdk.connect>;
   readonly retryMs: number;
   /** Whether the client keeps strict order. */
   readonly isOrdered: boolean;

@@ -139,7 +139,7 @@ export class View {
 
   #onConnection({ state, error }: Connection): void {
     const { scene } = this.#page;
-    scene.note(`${this.#name} is ${state} ${error?.code ?? ""}`);
+    scene.note(`${this.#name} is ${state} ${error?.message.slice(0, 60) ?? ""}`);
     if (state === "connecting") this.#shown = undefined;
     this.#state = state;
     this.#movedAtMs = scene.nowMs;
