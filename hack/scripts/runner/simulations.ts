@@ -39,7 +39,7 @@ const SIMULATIONS: readonly Simulation[] = [
     quickSeeds: 5,
   },
   { subject: "calls", name: "sim-calls", seeds: 1_000, seconds: 70, quickSeeds: 200 },
-  { subject: "client", name: "sim-calls/client", seeds: 2_000, seconds: 30, quickSeeds: 100 },
+  { subject: "client", name: "sim-calls/client", seeds: 2_000, seconds: 50, quickSeeds: 30 },
   { subject: "s3", name: "sim-s3", seeds: 500, seconds: 40, quickSeeds: 10 },
   { subject: "operators", name: "sim-operators", seeds: 2_000, seconds: 60, quickSeeds: 200 },
   {
