@@ -30,14 +30,14 @@ const OF_CLIENT: readonly OldRule[] = [
     id: "retries-in-any-order",
     breaks: "A call overtakes one that waits for its retry.",
     file: `${CLIENT}/recovery.ts`,
-    find: "this.place?.fail(BUSY.test(code));",
+    find: "this.place?.fail();",
     replace: "",
   },
   {
     id: "held-calls-race",
     breaks: "Calls that were held back are sent all at once.",
     file: `${CLIENT}/order.ts`,
-    find: "isUnsent && left - leftAtFailure < DRAIN_MAX",
+    find: "isUnsent && !this.holds",
     replace: "false",
   },
   {
@@ -79,7 +79,7 @@ const OF_CLIENT: readonly OldRule[] = [
     id: "follows-the-token",
     breaks: "A waiting write is sent as the next user.",
     file: `${CLIENT}/recovery.ts`,
-    find: "if (this.#caller !== caller) this.notice();",
+    find: "if (isInDoubt || (this.#caller ??= caller) !== caller) this.notice();",
     replace: "this.#caller = caller;",
   },
   {

@@ -43,6 +43,10 @@ it.each<[string, () => Chunks]>([
   ["is aborted by a timeout", () => byHand(...CLOSED, { type: "abort", reason: "TimeoutError" })],
   ["has an open text and no finish", () => byHand(...OPEN)],
   ["has an open step and no finish", () => byHand({ type: "start-step" }, ...CLOSED)],
+  [
+    "is cut off after a finished one",
+    () => byHand({ type: "finish", finishReason: "stop" }, { type: "start-step" }, ...OPEN),
+  ],
 ])("fails for a stream that %s", async (_, chunks) => {
   await expect(relay(chunks())).rejects.toThrow(/^the model's stream/);
 });
@@ -51,7 +55,8 @@ it.each<[string, () => Chunks, string | undefined]>([
   ["stop", () => ofModel(...CLOSED, finish("stop")), undefined],
   ["stop in an open text", () => ofModel(...OPEN, finish("stop")), undefined],
   ["a closed text without a finish", () => byHand(...CLOSED), undefined],
-  ["a finish without a reason", () => byHand(...OPEN, { type: "finish" }), undefined],
+  ["a finish without a reason", () => byHand(...CLOSED, { type: "finish" }), undefined],
+  ["such a finish in an open text", () => byHand(...OPEN, { type: "finish" }), "other"],
   ["length", () => ofModel(...OPEN, finish("length")), "length"],
   ["content-filter", () => ofModel(...CLOSED, finish("content-filter")), "content-filter"],
   ["other after a closed text", () => ofModel(...CLOSED, finish("other")), "other"],

@@ -10,8 +10,11 @@ export type Chunks = ReadableStream<UIMessageChunk> | Promise<ReadableStream<UIM
 
 /** What `relayed` has seen of the end of a stream. */
 interface Ending {
-  /** That of the last `finish`, or "stopped" after an interruption. Undefined before either. */
-  reason: FinishReason | "stopped" | undefined;
+  /**
+   * That of a `finish` since the last `start-step`, or "none" if it has no reason. It is "stopped"
+   * after an interruption.
+   */
+  reason: FinishReason | "none" | "stopped" | undefined;
   /** True from a `start-step` until a `finish-step`. */
   isInStep: boolean;
 }
@@ -32,15 +35,14 @@ export async function relayAnswer<Message extends UIMessage>(
   const options = { message: structuredClone(base), stream, terminateOnError: true };
   let message = base;
   for await (message of readUIMessageStream(options));
-  if (isCutOff(ending, message.parts.slice(base.parts.length))) {
-    throw new Error("the model's stream has ended in the middle of the answer");
-  }
+  const isOpen = ending.isInStep || message.parts.slice(base.parts.length).some(isStreaming);
+  const reason = reasonOf(ending.reason, isOpen);
   checkSize(message, "the answer", "set maxOutputTokens, or let tools return less");
   // A stop leaves its text open.
   const parts = message.parts.map((part) =>
     "state" in part && part.state === "streaming" ? { ...part, state: "done" } : part,
   );
-  return asJson({ ...message, parts, metadata: marked(message.metadata, ending) });
+  return asJson({ ...message, parts, metadata: marked(message.metadata, reason) });
 }
 
 /**
@@ -48,13 +50,21 @@ export async function relayAnswer<Message extends UIMessage>(
  * reason, and its chunks lack the raw one. A stream that a program writes needs no `finish`. So in
  * these two cases, only something that is still open proves a cut.
  */
-function isCutOff({ reason, isInStep }: Ending, added: UIMessage["parts"]): boolean {
-  if (reason !== undefined && reason !== "other") return false;
-  return isInStep || added.some((part) => "state" in part && part.state?.endsWith("streaming"));
+function reasonOf(reason: Ending["reason"], isOpen: boolean): string {
+  if (isOpen && (reason === undefined || reason === "other")) {
+    throw new Error("the model's stream has ended in the middle of the answer");
+  }
+  // A program may finish a text that it has not closed, but also a model's stream that was cut.
+  if (reason === "none") return isOpen ? "other" : "stop";
+  return reason ?? "stop";
+}
+
+function isStreaming(part: UIMessage["parts"][number]): boolean {
+  return "state" in part && part.state?.endsWith("streaming") === true;
 }
 
 /** Sets or clears the field `incomplete`. Metadata that is no object cannot have it. */
-function marked(metadata: unknown, { reason = "stop" }: Ending): unknown {
+function marked(metadata: unknown, reason: string): unknown {
   const isWhole = reason === "stop" || reason === "tool-calls";
   if (metadata === undefined || metadata === null) {
     return isWhole ? metadata : { incomplete: reason };
@@ -74,8 +84,8 @@ async function* relayed(
     for await (const chunk of chunks.pipeThrough(new TransformStream(), { signal })) {
       const own = ownChunkOf(chunk as UIMessageChunk);
       if (own === undefined) continue;
-      if (own.type === "finish") ending.reason = own.finishReason ?? ending.reason ?? "stop";
-      if (own.type === "start-step") ending.isInStep = true;
+      if (own.type === "finish") ending.reason = own.finishReason ?? ending.reason ?? "none";
+      if (own.type === "start-step") [ending.reason, ending.isInStep] = [undefined, true];
       if (own.type === "finish-step") ending.isInStep = false;
       emitOrEnd(emit, own);
       yield own;

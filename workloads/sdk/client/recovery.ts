@@ -8,14 +8,12 @@ import { pause, within } from "./pause.ts";
 import type { Connection, WatchOptions } from "./remote.ts";
 import { CLOSED, LIVE, notify, type Credential, type Operation, type Session } from "./session.ts";
 
-/** An open connection asks for a token this often, and reports a reconnection that takes longer. */
+/** A token that takes longer is late, and a reconnection that takes longer is reported. */
 const MOMENT_MS = 1_000;
-/** A user can sign out and another sign in while a token takes longer. */
-const LATE_MS = 5_000;
 /** Half of the hour for which a data pod remembers a key. */
 const KEY_MS = 1_800_000;
 /** The further wait for a late token. It doubles twice, so that a slow function gets through. */
-const TOKEN_MS = 10_000;
+const TOKEN_MS = 14_000;
 /** The longest pause of a subscription that is refused. */
 const REFUSED_PAUSE_MS = 30_000;
 /** Codes that say that a queue of the server is full. */
@@ -244,8 +242,9 @@ export class Recovery implements Operation {
   async #ask(signal: AbortSignal, onLate?: () => void): Promise<Credential | Fault> {
     if (signal.aborted) return NO_TOKEN;
     const { changes } = this.#session;
-    const asking = this.#session.ask().catch(tokenFault);
-    let got = await within(LATE_MS, signal, asking);
+    // A subscription that has just started again tells no others, or two could do so for ever.
+    const asking = this.#session.ask(this.#hasRestarted).catch(tokenFault);
+    let got = await within(MOMENT_MS, signal, asking);
     if (!signal.aborted && (got === undefined || "code" in got)) {
       if (this.#caller === undefined && this.#onRestart === undefined) this.#changes ??= changes;
       if (got === undefined) onLate?.();
@@ -256,18 +255,11 @@ export class Recovery implements Operation {
     return got ?? NO_TOKEN;
   }
 
-  #take(credential: Credential): void {
-    const [session, { caller }] = [this.#session, credential];
-    const isChange = caller !== (session.known?.caller ?? caller);
-    // A subscription that has just started again tells no others, or two could do so for ever.
-    const isNews = isChange && !this.#hasRestarted;
-    this.#hasRestarted = false;
-    session.known = credential;
-    if (isChange) session.changes += 1;
-    const isInDoubt = (this.#changes ?? session.changes) !== session.changes;
+  #take({ caller }: Credential): void {
+    const isInDoubt = (this.#changes ?? this.#session.changes) !== this.#session.changes;
     if (!isInDoubt) this.#changes = undefined;
+    this.#hasRestarted = false;
     if (isInDoubt || (this.#caller ??= caller) !== caller) this.notice();
-    if (isNews) session.tell(caller);
   }
 
   #show(connection: Connection, isTemporary = false): void {

@@ -61,13 +61,22 @@ export class Session {
     return typeof this.#token === "function";
   }
 
-  /** Rejects if the token function does. */
-  async ask(): Promise<Credential> {
-    const [given, logins, { known }] = [this.#token, this.#logins, this];
+  /** Notes a new caller, and tells the operations unless `isQuiet`. Rejects like the function. */
+  async ask(isQuiet: boolean): Promise<Credential> {
+    const [given, logins, former] = [this.#token, this.#logins, this.known];
     const askedAtMs = performance.now();
     const token = typeof given === "function" ? await given() : given;
-    const isSame = known !== undefined && known.token === token;
-    return { token, caller: isSame ? known.caller : `${logins}${subjectOf(token)}`, askedAtMs };
+    const isSame = former !== undefined && former.token === token;
+    const caller = isSame ? former.caller : `${logins}${subjectOf(token)}`;
+    const [credential, known] = [{ token, caller, askedAtMs }, this.known];
+    // A slow answer can name a caller who has left meanwhile.
+    const hasLeft = caller === former?.caller && caller !== known?.caller;
+    if (hasLeft || logins !== this.#logins) return credential;
+    this.known = credential;
+    if (known === undefined || known.caller === caller) return credential;
+    this.changes += 1;
+    if (!isQuiet) this.#tell(caller);
+    return credential;
   }
 
   authenticate(token: Token): void {
@@ -75,15 +84,15 @@ export class Session {
     this.#logins += 1;
     this.changes += 1;
     this.known = undefined;
-    this.tell();
+    this.#tell();
   }
 
   close(): void {
     this.#publish(CLOSED);
-    this.tell();
+    this.#tell();
   }
 
-  tell(caller?: string): void {
+  #tell(caller?: string): void {
     // A callback may start new operations, which already have the new caller.
     for (const operation of Array.from(this.operations)) operation.notice(caller);
   }
