@@ -96,6 +96,6 @@ it.each([
   const object = connect({ url, ordered: true }).object(cls, "b");
   // Without being told that the call is stored, the client would wait for the gateway's timeout.
   const options = { signal: AbortSignal.timeout(20_000) };
-  const calls = [object[name]?.(undefined, options), object["confirm"]?.(undefined, options)];
+  const calls = [name, "confirm"].map(async (one) => await object[one]?.(undefined, options));
   expect(await Promise.all(calls)).toEqual([want, null]);
 });

@@ -306,7 +306,7 @@ describe("a subscription", () => {
       await pass(1_500);
       last().event("result", { value });
       await pass(10);
-      await fail();
+      await Promise.resolve(fail());
     }
     expect(seen.join(" ")).toBe(
       "live 0 failed live 1 failed live 2 retrying live 3 retrying live 4",
