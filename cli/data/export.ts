@@ -4,7 +4,13 @@ import { rename } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 
-import { errorMessage, printable } from "#api/base/index.ts";
+import {
+  errorMessage,
+  JSON_DEPTH_MAX,
+  printable,
+  printableLines,
+  tooDeepAt,
+} from "#api/base/index.ts";
 import type { BackupManifest } from "#workloads/core/grid/backup/index.ts";
 import { byHistory, MANIFEST_NAME, parseManifest } from "#workloads/core/grid/backup/index.ts";
 import { exportLines, type StoredPartition } from "#workloads/odgm/backup/job/export-lines.ts";
@@ -87,7 +93,13 @@ async function exportBackup(store: FolderStore, names: readonly string[], output
       });
     }
   }
-  await writeOutput(lines(), output).finally(() => progress.clear());
+  const deepLines: number[] = [];
+  await writeOutput(checked(lines(), deepLines), output).finally(() => progress.clear());
+  if (deepLines.length > 0) {
+    const problem = `an import refuses values with over ${JSON_DEPTH_MAX} levels`;
+    const places = deepLines.slice(0, NAMED_MAX).join(", ");
+    process.stderr.write(`warning: ${problem}, so edit or remove these lines: ${places}\n`);
+  }
   process.stderr.write(`exported ${objectsText(objects)}, as of ${printable(startedAt)}\n`);
   const pending = partitions.reduce((sum, { file }) => sum + (file.pendingCalls ?? 0), 0);
   if (pending === 0) return;
@@ -97,8 +109,23 @@ async function exportBackup(store: FolderStore, names: readonly string[], output
   process.stderr.write(`${warning}\n${named.join("")}`);
 }
 
-async function writeOutput(lines: AsyncIterable<Uint8Array>, output = "-"): Promise<void> {
-  if (output === "-") await pipeline(lines, process.stdout, { end: false });
+/** Passes chunks of whole lines on as text, and notes the numbers of those that nest too deeply. */
+async function* checked(chunks: AsyncIterable<Uint8Array>, deep: number[]): AsyncGenerator<string> {
+  let number = 0;
+  for await (const chunk of chunks) {
+    const text = new TextDecoder().decode(chunk);
+    for (const line of text.split("\n").slice(0, -1)) {
+      number += 1;
+      if (tooDeepAt(line) !== undefined) deep.push(number);
+    }
+    yield text;
+  }
+}
+
+async function writeOutput(lines: AsyncIterable<string>, output = "-"): Promise<void> {
+  if (output === "-" && process.stdout.isTTY) {
+    for await (const text of lines) process.stdout.write(printableLines(text));
+  } else if (output === "-") await pipeline(lines, process.stdout, { end: false });
   else if (lstatSync(output, { throwIfNoEntry: false })?.isFile() === false) {
     // A rename would replace the link, pipe or device.
     await pipeline(lines, createWriteStream(output));

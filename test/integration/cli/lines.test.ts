@@ -137,6 +137,12 @@ it("refuses to write a value that is nested too deeply, and shows a stored one",
   expect((await oaas("import", "deep.jsonl")).stderr).toMatch(
     /^error: deep.jsonl, line 2: it nests more than 1000 .*\n {2}nothing was imported\n$/m,
   );
+  await post("stored", "batch-set", {
+    values: { a: { data: btoa("[".repeat(999) + "]".repeat(999)), type: 0 } },
+  });
+  const { stdout, stderr } = await oaas("export");
+  const line = stdout.split("\n").findIndex((text) => text.includes("[[[[")) + 1;
+  expect(stderr).toContain(`over 1000 levels, so edit or remove these lines: ${line}\n`);
   const field = `a=${"[".repeat(5000)}${"]".repeat(5000)}`;
   expect((await oaas("object", "set", "Cart/d0", field)).stderr).toMatch(/^error: field a nests/);
   const watched = await oaas("watch", "Cart/d0", "add", field.slice(2));

@@ -119,6 +119,7 @@ export class Gateway {
   }
 
   serve(exchange: Exchange): void {
+    if (exchange.path === "/health") return exchange.head(200, {}, "ok");
     const [object = "", route = "", method = "", , polled] = exchange.path.split("/").slice(5);
     const { user, expiresAtMs } = parseToken(exchange.headers["authorization"]);
     const visit: Visit = { exchange, user, expiresAtMs, object, route, method };

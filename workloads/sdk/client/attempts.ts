@@ -47,6 +47,7 @@ export async function withRetries(
     recovery.report(SILENT);
     return { kind: "fault", fault: SILENT };
   };
+  const probe = async (): Promise<void> => await transport.dropDeadConnections?.(signal);
   const attempts = async (): Promise<Outcome> => {
     for (;;) {
       const outcome = await attempt();
@@ -55,7 +56,9 @@ export async function withRetries(
       const { fault } = outcome;
       const isSlow = fault === SILENT && silent.length <= SILENCES_MAX && retryMs > 0;
       const limitMs = isSlow ? Infinity : patienceMs;
-      if (await recovery.retry(fault, mayRetry(request, fault), signal, limitMs)) continue;
+      const goesOn = await recovery.retry(fault, mayRetry(request, fault), signal, limitMs);
+      if (goesOn && fault === SILENT) await within(Infinity, signal, probe());
+      if (goesOn) continue;
       // A token can expire while its method runs.
       const isShutOut = silent.length > 0 && (fault.status === 401 || fault.status === 403);
       if (!isShutOut && fault !== SILENT) return outcome;

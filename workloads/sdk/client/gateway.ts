@@ -4,6 +4,7 @@ import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 import { decodeValue } from "../classes/state/revive.ts";
 import { encodeValue } from "../classes/state/values.ts";
 import { faultOf, networkFault, type Fault } from "./errors.ts";
+import { within } from "./pause.ts";
 import type { Token } from "./remote.ts";
 import { Session } from "./session.ts";
 import { SocketOrFallback } from "./socket-fallback.ts";
@@ -57,7 +58,12 @@ export type Outcome =
   | { readonly kind: "fault"; readonly fault: Fault };
 
 /** What carries calls: a gateway, or a Zenoh router. */
-export type Transport = Pick<Gateway, "session" | "answerMs" | "attempt">;
+export type Transport = Pick<Gateway, "session" | "answerMs" | "attempt"> &
+  Partial<Pick<Gateway, "dropDeadConnections">>;
+
+/** A browser keeps six connections to a server. */
+const PROBES_MAX = 6;
+const PROBE_MS = 2_000;
 
 /** Sends requests to one gateway. */
 export class Gateway {
@@ -68,6 +74,8 @@ export class Gateway {
   readonly #options: ConnectOptions;
   /** Undefined if streams can only use `fetch`. */
   readonly #streams: SocketOrFallback | undefined;
+  /** Set while `dropDeadConnections` runs, so that all calls share it. */
+  #probing: Promise<void> | undefined;
 
   constructor(options: ConnectOptions) {
     const page = (globalThis as { readonly location?: { readonly href: string } }).location?.href;
@@ -113,6 +121,25 @@ export class Gateway {
       signal?.throwIfAborted();
       return { kind: "fault", fault: networkFault(this.url, cause) };
     }
+  }
+
+  /**
+   * The idle connections of `fetch` usually die together. A request without an effect finds one
+   * that works, because aborting such a request closes its connection.
+   */
+  dropDeadConnections(signal: AbortSignal): Promise<void> {
+    const send = this.#options.fetch ?? fetch;
+    const probe = async (): Promise<void> => {
+      for (let probes = 0; probes < PROBES_MAX && !signal.aborted; probes += 1) {
+        const closing = new AbortController();
+        const init = { mode: "no-cors", cache: "no-store", signal: closing.signal } as const;
+        const answer = send(`${this.url}/health`, init).then((response) => response.text());
+        // A failure is no silence either, and the next attempt reports it.
+        if ((await within(PROBE_MS, signal, answer.catch(String))) !== undefined) return;
+        closing.abort();
+      }
+    };
+    return (this.#probing ??= probe().finally(() => (this.#probing = undefined)));
   }
 
   /** Sends a request. That for an event stream needs a signal, which must abort after its use. */

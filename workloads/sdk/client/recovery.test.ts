@@ -29,8 +29,15 @@ const endOf = (call: Promise<unknown>): Promise<unknown> => call.catch((cause: u
 
 function setUp(options: Partial<ConnectOptions> = {}, serve?: (sent: Sent) => void) {
   const sent: Sent[] = [];
+  /** The idle connections that are dead, and the probes that have met one. */
+  const pool = { dead: 0, probes: [] as unknown[] };
   const fetch = (url: unknown, init?: RequestInit): Promise<Response> =>
     new Promise((resolve, reject) => {
+      if (String(url).endsWith("/health")) {
+        if (pool.probes.length < pool.dead) pool.probes.push(init?.signal);
+        else resolve(new Response("ok"));
+        return;
+      }
       let events: ReadableStreamDefaultController<Uint8Array> | undefined;
       const write = (text: string): void => {
         if (events === undefined) {
@@ -58,7 +65,7 @@ function setUp(options: Partial<ConnectOptions> = {}, serve?: (sent: Sent) => vo
     });
   const client = connect({ url: "http://gateway.test", fetch, ...options });
   const last = (): Sent => sent.at(-1) as Sent;
-  return { sent, last, client, note: client.object<Note>("app.Note", "n") };
+  return { sent, last, pool, client, note: client.object<Note>("app.Note", "n") };
 }
 
 function follow<T>(open: (options: { onConnection(now: Connection): void }) => AsyncIterable<T>) {
@@ -210,6 +217,16 @@ describe("a call", () => {
       "live",
       0,
     ]);
+  });
+
+  it("closes the dead connections of the pool before it is sent again", async () => {
+    const { note, sent, pool } = setUp();
+    pool.dead = 5;
+    void note.set("a");
+    await pass(44_000);
+    expect(sent).toHaveLength(1);
+    await pass(2_000);
+    expect([sent.length, pool.probes]).toMatchObject([2, Array(5).fill({ aborted: true })]);
   });
 
   it("waits for a slow method although the attempt beside it is refused", async () => {
@@ -416,6 +433,13 @@ describe("a change of the caller", () => {
     last().event("result", { value: 2 });
     await pass(9_000);
     expect(seen).toEqual(["live", 1, "retrying", "live", 2]);
+  });
+
+  it("does not start a former caller's stream", async () => {
+    const { note, client, sent } = setUp();
+    const call = stream(note).set("a");
+    client.authenticate(tokenOf("ben"));
+    expect([await endOf(call.result()), sent]).toMatchObject([{ code: "CALLER_CHANGED" }, []]);
   });
 
   it("ends both reads of a stream", async () => {

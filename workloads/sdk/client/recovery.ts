@@ -47,6 +47,8 @@ export class Recovery implements Operation {
   readonly #options: Options;
   readonly #onRestart: (() => void) | undefined;
   #stage: AbortController | undefined;
+  /** The session's `logins` when the call was made. A stream is made before it begins. */
+  #logins: number;
   /** Set by the first token, and reset when a subscription starts again. */
   #caller: string | undefined;
   /**
@@ -75,6 +77,7 @@ export class Recovery implements Operation {
   constructor(session: Session, options: Options, onRestart?: () => void) {
     this.#onRestart = onRestart;
     this.#session = session;
+    this.#logins = session.logins;
     this.#options = options;
   }
 
@@ -88,7 +91,7 @@ export class Recovery implements Operation {
     const next = new Recovery(this.#session, this.#options);
     [next.key, next.mayHaveRun, next.#wasSent] = [this.key, this.mayHaveRun, this.#wasSent];
     [next.#caller, next.#changes] = [this.#caller, this.#changes];
-    next.#keyKnownAtMs = this.#keyKnownAtMs;
+    [next.#keyKnownAtMs, next.#logins] = [this.#keyKnownAtMs, this.#logins];
     return next;
   }
 
@@ -107,10 +110,11 @@ export class Recovery implements Operation {
   begin(): AbortController {
     const { signal } = this.#options;
     const stage = (this.#stage = new AbortController());
+    const isOrphan = this.#onRestart === undefined && this.#logins !== this.#session.logins;
     this.#session.operations.add(this);
     signal?.addEventListener("abort", this.#onAbort);
     if (signal?.aborted === true) this.#onAbort();
-    else if (this.isOver) this.notice();
+    else if (this.isOver || isOrphan) this.notice();
     return stage;
   }
 

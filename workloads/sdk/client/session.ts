@@ -46,8 +46,9 @@ export class Session {
   known: Credential | undefined;
   /** How often the caller has changed. */
   changes = 0;
+  /** How often `authenticate` was called. */
+  logins = 0;
   #token: Token;
-  #logins = 0;
   readonly #retrying = new Set<Operation>();
 
   constructor({ token, retryMs = RETRY_MS, ordered = false }: SessionOptions) {
@@ -63,7 +64,7 @@ export class Session {
 
   /** Notes a new caller, and tells the operations unless `isQuiet`. Rejects like the function. */
   async ask(isQuiet: boolean): Promise<Credential> {
-    const [given, logins, former] = [this.#token, this.#logins, this.known];
+    const [given, logins, former] = [this.#token, this.logins, this.known];
     const askedAtMs = performance.now();
     const token = typeof given === "function" ? await given() : given;
     const isSame = former !== undefined && former.token === token;
@@ -71,7 +72,7 @@ export class Session {
     const [credential, known] = [{ token, caller, askedAtMs }, this.known];
     // A slow answer can name a caller who has left meanwhile.
     const hasLeft = caller === former?.caller && caller !== known?.caller;
-    if (hasLeft || logins !== this.#logins) return credential;
+    if (hasLeft || logins !== this.logins) return credential;
     this.known = credential;
     if (known === undefined || known.caller === caller) return credential;
     this.changes += 1;
@@ -81,7 +82,7 @@ export class Session {
 
   authenticate(token: Token): void {
     this.#token = token;
-    this.#logins += 1;
+    this.logins += 1;
     this.changes += 1;
     this.known = undefined;
     this.#tell();

@@ -46,7 +46,7 @@ export function useFeed<R extends object, Method extends keyof R & string>(
     const pages = feed(object as Remote<Untyped>)[method]?.(argument, options);
     return rowsOf(pages as AsyncIterable<FeedPage<RowOf<R[Method]>>>);
   });
-  const isLoading = data === undefined && error === undefined;
+  const isLoading = data === undefined && error === undefined && connection.state !== "closed";
   return { rows: data ?? NO_ROWS, isLoading, error, connection };
 }
 
