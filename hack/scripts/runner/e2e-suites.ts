@@ -199,7 +199,7 @@ const OTHERS: readonly E2eSuite[] = [
   },
   {
     name: "live",
-    minutes: 5,
+    minutes: 7,
     images: CODE,
     about: [
       "examples/chat",

@@ -134,15 +134,18 @@ it.each(["publicPort", "tlsPort"])("%s applies the rules to each channel", async
 });
 
 it("an expired token ends only its channel, which the client reopens with a new one", async () => {
-  const tokens = [keyOf("user0"), await provider.tokenFor("ben", { ttlSeconds: 5 })];
-  const room = rooms(() => tokens.shift() ?? provider.tokenFor("ben"));
+  const long = await provider.tokenFor("ben");
+  let token = long;
+  const room = rooms(() => token);
   const lasting = follow(room("renewed"));
   await lasting(0);
   const ended = (reason: string) =>
     bed.metric(`oaas_gateway_watches_ended_total{reason="${reason}"}`);
   const [errors, left] = [await ended("error"), await ended("client")];
+  token = await provider.tokenFor("ben", { ttlSeconds: 5 });
   const renewed = follow(room("renewed"));
   await renewed(0);
+  token = long;
   await waitUntil(async () => (await ended("error")) > errors, {
     what: "expiry",
     deadlineMs: 90_000,

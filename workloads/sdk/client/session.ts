@@ -70,7 +70,7 @@ export class Session {
     const isSame = former !== undefined && former.token === token;
     const caller = isSame ? former.caller : `${logins}${subjectOf(token)}`;
     const [credential, known] = [{ token, caller, askedAtMs }, this.known];
-    // A slow answer can name a caller who has left meanwhile.
+    // A slow answer can name a caller that has left meanwhile.
     const hasLeft = caller === former?.caller && caller !== known?.caller;
     if (hasLeft || logins !== this.logins) return credential;
     this.known = credential;
