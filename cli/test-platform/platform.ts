@@ -1,7 +1,7 @@
 // The platform of a test: its start, its clients and its output.
 import { realpath } from "node:fs/promises";
 
-import { connect, type Client } from "#workloads/sdk/client/index.ts";
+import { connect, type Client, type GatewayClient } from "#workloads/sdk/client/index.ts";
 
 import { tokenOfCaller } from "../dev/dev-token.ts";
 import { Problem } from "../problem.ts";
@@ -45,7 +45,7 @@ export interface TestPlatform extends AsyncDisposable {
   as(caller: string, claims?: Readonly<Record<string, unknown>>): Client;
   /** Returns the bearer token of a caller, for `fetch` or `connect`. Throws like `as`. */
   tokenOf(caller: string, claims?: Readonly<Record<string, unknown>>): string;
-  /** Ends all processes of the platform and removes its data. It may be called again. */
+  /** Closes the clients, ends all processes, and removes the data. It may be called again. */
   stop(): Promise<void>;
 }
 
@@ -97,16 +97,18 @@ function explained(error: StartError, folder: string, lines: readonly string[]):
 function platformOf(launched: Launched, lines: readonly string[]): TestPlatform {
   const { url } = launched;
   let stopping: Promise<void> | undefined;
-  const stop = (): Promise<void> => (stopping ??= launched.stop());
-  // Without this check, a late call would be retried for a minute at a port that may be reused.
-  const clientOf = (token: string | undefined): Client =>
-    connect({
-      url,
-      token: () => {
-        if (stopping !== undefined) throw new Error("the platform has been stopped");
-        return token;
-      },
-    });
+  const clients: GatewayClient[] = [];
+  // A late call of an open client would be retried for a minute at a port that may be reused.
+  const stop = (): Promise<void> => {
+    for (const client of clients.splice(0)) client.close();
+    return (stopping ??= launched.stop());
+  };
+  const clientOf = (token: string | undefined): Client => {
+    const client = connect({ url, token });
+    if (stopping === undefined) clients.push(client);
+    else client.close();
+    return client;
+  };
   return {
     url,
     client: clientOf(undefined),

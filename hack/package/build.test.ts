@@ -59,7 +59,7 @@ describe("the manifest of the package", () => {
 
 it("leaves out the declarations that only an implementation imports", () => {
   const files = new Map([
-    ["sdk/index.d.ts", 'export * from "./a.ts";'],
+    ["sdk/index.d.ts", 'export * as a from "./a.ts";'],
     ["sdk/index.js", 'import "./inner.js";'],
     ["sdk/a.d.ts", 'export declare const a: import("#api/b.ts").B;'],
     ["api/b.d.ts", 'import "../sdk/a.js";'],

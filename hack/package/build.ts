@@ -146,7 +146,10 @@ export function unreachedDeclarations(
   const declarationOf = (path: string): string => path.replace(/\.[jt]s$/, ".d.ts");
   const reached = new Set(entries.map(declarationOf));
   for (const path of reached) {
-    for (const name of importsOf(files.get(path) ?? "")) {
+    // Any quoted file counts, because TypeScript's own scanner misses `export * as`.
+    for (const [, name = ""] of (files.get(path) ?? "").matchAll(
+      /["']([.#][^"'\n]*\.[jt]s)["']/g,
+    )) {
       const file = name.startsWith("#") ? name.slice(1) : posix.join(posix.dirname(path), name);
       reached.add(declarationOf(file));
     }

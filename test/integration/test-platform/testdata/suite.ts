@@ -101,7 +101,7 @@ describe("two platforms", () => {
     }
     assert.deepEqual(leftOf(mark), []);
     assert.deepEqual(await readdir("shop"), listed);
-    await assert.rejects(one.client.object<Cart>("shop.Cart", "a").who(), /has been stopped/);
+    await assert.rejects(one.client.object<Cart>("shop.Cart", "a").who(), { code: "CLOSED" });
   });
 });
 
