@@ -30,7 +30,7 @@ const OF_CLIENT: readonly OldRule[] = [
     id: "retries-in-any-order",
     breaks: "A call overtakes one that waits for its retry.",
     file: `${CLIENT}/recovery.ts`,
-    find: "this.place?.fail();",
+    find: "this.place?.fail(BUSY.test(code));",
     replace: "",
   },
   {

@@ -3,11 +3,17 @@
 // A call that has failed holds back the later ones until it has ended or is stored. A call that was
 // held back does the same, so what a user does during an outage takes effect in order.
 
-/** More calls within a second come from concurrent callers, which would starve one at a time. */
+/** More calls at once come from concurrent callers, which would starve one at a time. */
 const CROWD = 100;
 
+/** The open calls of one client. */
+export interface Lines {
+  readonly byPath: Map<string, Line>;
+  open: number;
+}
+
 /** The open calls on one object. */
-export interface Line {
+interface Line {
   /** The newest of the holders, which are the calls that later ones wait for. */
   last?: Place | undefined;
   entered: number;
@@ -22,7 +28,7 @@ export interface Line {
 
 /** The place of one call. */
 export class Place {
-  readonly #lines: Map<string, Line>;
+  readonly #lines: Lines;
   readonly #path: string;
   readonly #line: Line;
   readonly #number: number;
@@ -33,11 +39,12 @@ export class Place {
   #earlier: Place | undefined;
   #later: Place | undefined;
 
-  constructor(lines: Map<string, Line>, path: string, isStrict: boolean) {
+  constructor(lines: Lines, path: string, isStrict: boolean) {
     const nowMs = performance.now();
     const empty: Line = { entered: 0, left: 0, second: [nowMs, 0], isCrowded: false, room: 0 };
-    const line = lines.get(path) ?? empty;
-    lines.set(path, line);
+    const line = lines.byPath.get(path) ?? empty;
+    lines.byPath.set(path, line);
+    lines.open += 1;
     [this.#lines, this.#path, this.#line] = [lines, path, line];
     if (nowMs - line.second[0] >= 1_000) line.second = [nowMs, line.entered];
     this.#number = line.entered += 1;
@@ -60,8 +67,9 @@ export class Place {
   }
 
   /** Notes that the call will be retried. */
-  fail(): void {
-    if (this.#line.isCrowded) return;
+  fail(isOverload: boolean): void {
+    // An overloaded class serves the newest call first, and a line would send it the oldest.
+    if (this.#line.isCrowded || (isOverload && this.#lines.open > CROWD)) return;
     this.#line.room = Infinity;
     this.#hold();
   }
@@ -74,7 +82,8 @@ export class Place {
       if (line.room === Infinity) line.room = line.entered - line.left + CROWD;
     }
     this.#release?.();
-    if ((line.left += 1) === line.entered) this.#lines.delete(this.#path);
+    this.#lines.open -= 1;
+    if ((line.left += 1) === line.entered) this.#lines.byPath.delete(this.#path);
   }
 
   #hold(): void {

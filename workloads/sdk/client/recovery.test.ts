@@ -159,6 +159,24 @@ describe("the order of calls", () => {
     expect(server.stored).toHaveLength(2_000);
   });
 
+  it.each([
+    [100, 1],
+    [101, 2],
+  ])(
+    "of %i open ones, with one refused by overload, sends %i on its object",
+    async (open, want) => {
+      const { note, client, sent } = setUp();
+      void note.set("a");
+      for (let id = 1; id < open; id += 1) void client.object<Note>("app.Note", `${id}`).set("x");
+      await pass(10);
+      sent[0]?.answer(503, { "x-oprc-status": "OVERLOADED", "retry-after": "1" });
+      await pass(10);
+      void note.set("b");
+      await pass(10);
+      expect(sent.filter(({ url }) => url.includes("/objects/n/"))).toHaveLength(want);
+    },
+  );
+
   it("keeps the place of a stream until its call is stored", async () => {
     const { note, sent } = setUp({ ordered: true });
     void stream(note).set("a").result();

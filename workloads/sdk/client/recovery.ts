@@ -205,7 +205,7 @@ export class Recovery implements Operation {
     this.mayHaveRun ||= this.#onRestart === undefined && !isRefusal(fault);
     if (goesOn && this.#failures === 0) this.doubt(fault);
     else this.report(fault, goesOn, isTemporary);
-    this.place?.fail();
+    this.place?.fail(BUSY.test(code));
     const maxMs = isTemporary || status >= 500 ? undefined : REFUSED_PAUSE_MS;
     await pause(renews ? 0 : this.#failures, retryAfterMs, signal, maxMs);
     this.#failures += 1;

@@ -1,5 +1,5 @@
 // What the calls and subscriptions of one client share: the caller, and the connection state.
-import type { Line } from "./order.ts";
+import type { Lines } from "./order.ts";
 import type { Connection, Token } from "./remote.ts";
 import { RetryBudget } from "./retry-budget.ts";
 
@@ -38,7 +38,7 @@ export class Session {
   readonly retries = new RetryBudget();
   /** Classes that have refused an idempotency key, because their shards (Mst) store none. */
   readonly keyless = new Set<string>();
-  readonly lines = new Map<string, Line>();
+  readonly lines: Lines = { byPath: new Map(), open: 0 };
   readonly operations = new Set<Operation>();
   readonly listeners = new Set<(connection: Connection) => void>();
   connection = LIVE;
