@@ -16,6 +16,7 @@ export type { CancelTimer, Clock, Hasher, LogFields, Logger, Rng, Scheduler } fr
 export { printable, printableLines } from "./printable.ts";
 export type { Rope } from "./rope.ts";
 export { copyTo, joined, References, ropeBytes } from "./rope.ts";
+export { latin1Text, newLatin1Text, putAscii, unitAt } from "./latin1.ts";
 export { shortLivedBytes, shortLivedCopy } from "./short-lived.ts";
 export { cutText, cutUtf8, utf8Decode, utf8DecodeAt, utf8Encode } from "./utf8.ts";
 export { VERSION } from "./version.ts";

@@ -1,5 +1,6 @@
 // TextEncoder and TextDecoder exist in every runtime we have but not in the ES2023 library, so the
 // pure layers get them from here.
+import { isAscii, latin1Text, unitAt } from "./latin1.ts";
 
 declare class TextEncoder {
   encode(text: string): Uint8Array<ArrayBuffer>;
@@ -21,7 +22,7 @@ export function utf8Encode(text: string): Uint8Array<ArrayBuffer> {
   if (length > SHORT_LENGTH_MAX) return encoder.encode(text);
   const bytes = new Uint8Array(length);
   for (let at = 0; at < length; at += 1) {
-    const unit = text.charCodeAt(at);
+    const unit = unitAt(text, at);
     if (unit >= 0x80) return encoder.encode(text);
     bytes[at] = unit;
   }
@@ -37,22 +38,13 @@ export function utf8Decode(bytes: Uint8Array): string | undefined {
   }
 }
 
-/**
- * The longest text that is built by concatenation. V8 stores a longer concatenation as a tree,
- * which takes 32 bytes per character.
- */
-const CONCATENATED_MAX = 12;
+/** A longer text is rarely the name of a class, method, object or entry. */
+const NAME_BYTES_MAX = 32;
 
 /** Like {@link utf8Decode} for a part of the bytes, and faster for short names. */
 export function utf8DecodeAt(bytes: Uint8Array, start: number, end: number): string | undefined {
-  if (end - start > CONCATENATED_MAX) return utf8Decode(bytes.subarray(start, end));
-  let text = "";
-  for (let at = start; at < end; at += 1) {
-    const byte = bytes[at] ?? 0;
-    if (byte >= 0x80) return utf8Decode(bytes.subarray(start, end));
-    text += String.fromCharCode(byte);
-  }
-  return text;
+  const isName = end - start <= NAME_BYTES_MAX && isAscii(bytes, start, end);
+  return isName ? latin1Text(bytes, start, end) : utf8Decode(bytes.subarray(start, end));
 }
 
 /**

@@ -1,6 +1,6 @@
 // The bundler options that turn sources into a program, shared by images and by benchmarks of them.
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 
 import type { BuildOptions, Plugin } from "esbuild";
 
@@ -16,21 +16,20 @@ const BANNER = [
   "const __dirname = import.meta.dirname;",
 ].join("\n");
 
-const EARLY_SIGTERM = "early-sigterm.ts";
+/** The files of this folder that every program gets ahead of its own code. */
+const INJECTED = ["early-sigterm.ts", "fast-globals.ts"];
 
-/**
- * Loads early-sigterm.ts under a fixed name, so that the digest does not depend on the checkout.
- */
-const earlySigterm: Plugin = {
-  name: EARLY_SIGTERM,
+/** Loads those files under fixed names, so that the digest does not depend on the checkout. */
+const injected: Plugin = {
+  name: "injected",
   setup(build) {
     const namespace = "images";
-    build.onResolve({ filter: /^(\.\/)?early-sigterm\.ts$/ }, () => ({
-      path: EARLY_SIGTERM,
+    build.onResolve({ filter: /^(\.\/)?(early-sigterm|fast-globals)\.ts$/ }, ({ path }) => ({
+      path: basename(path),
       namespace,
     }));
-    build.onLoad({ filter: /./, namespace }, async () => ({
-      contents: await readFile(join(import.meta.dirname, EARLY_SIGTERM)),
+    build.onLoad({ filter: /./, namespace }, async ({ path }) => ({
+      contents: await readFile(join(import.meta.dirname, path)),
       loader: "ts",
     }));
   },
@@ -68,7 +67,7 @@ export const PROGRAM_OPTIONS = {
   charset: "ascii",
   legalComments: "eof",
   banner: { js: BANNER },
-  inject: [EARLY_SIGTERM],
-  plugins: [earlySigterm, otlpGrpc],
+  inject: INJECTED,
+  plugins: [injected, otlpGrpc],
   external: [...NATIVE_PACKAGE_NAMES],
 } satisfies BuildOptions;

@@ -1,5 +1,6 @@
 // The changes of a group's state that one commit writes, and the kinds of records that they
 // concern. Keys are texts; see `keyText`.
+import { unitAt } from "#api/base/index.ts";
 import { ChangeMap, type StoreValue } from "#workloads/core/grid/store/index.ts";
 
 /** The kind of all records of objects. The shard's own records sort first, and have lower ones. */
@@ -19,7 +20,7 @@ export interface Removed {
 
 /** The kind of the record with this key; see workloads/core/grid/store/keys.ts. */
 export function kindOf(text: string): number {
-  return text.charCodeAt(SHARD_BYTES) === 0 ? text.charCodeAt(SHARD_BYTES + 1) : OBJECTS;
+  return unitAt(text, SHARD_BYTES) === 0 ? unitAt(text, SHARD_BYTES + 1) : OBJECTS;
 }
 
 /**

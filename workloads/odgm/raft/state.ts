@@ -100,6 +100,11 @@ export class GroupState implements GroupWriter, GroupCommitMember {
    */
   private readonly ceilings = new Map<number, string>();
   /**
+   * The latest range in which `scan` found nothing, until `set` changes a key of it. The commands
+   * of an entry share their time, so each looks for expired records in the same range.
+   */
+  private emptyRange: { readonly start: string; readonly end: string } | undefined;
+  /**
    * The stored values that this entry has read last, since a write nearly always follows a read.
    * Set by `begin`, and reset by `endTurn`.
    */
@@ -192,8 +197,19 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     return this.options.isVoid ? undefined : this.options.store.get(key, text);
   }
 
-  scan(range: StoreRange, order?: ScanOrder): Iterable<StoreItem> {
-    if (this.options.isVoid) return [];
+  *scan(range: StoreRange, order?: ScanOrder): Iterable<StoreItem> {
+    const [start, end] = [keyText(range.start), keyText(range.end)];
+    const { emptyRange } = this;
+    if (this.options.isVoid || (emptyRange?.start === start && emptyRange.end === end)) return;
+    let isEmpty = true;
+    for (const item of this.scanLayers(range, order)) {
+      isEmpty = false;
+      yield item;
+    }
+    if (isEmpty) this.emptyRange = { start, end };
+  }
+
+  private scanLayers(range: StoreRange, order?: ScanOrder): Iterable<StoreItem> {
     const itemOf = (text: string): StoreItem | undefined => {
       const { value, index = 0 } = this.changeOf(text) ?? {};
       return value && { key: textBytes(text), value, index };
@@ -277,6 +293,8 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     const old = this.reads?.has(text) === true ? this.reads.get(text) : this.newest(text, key);
     if (old !== undefined) this.sum.remove(key, old.value, old.hash);
     for (const removal of this.removals) removal.noteWrite(key, old?.value, value);
+    const { emptyRange: range } = this;
+    if (range && text >= range.start && text < range.end) this.emptyRange = undefined;
     this.keep(text, value ? { value, index, hash: this.sum.add(key, value) } : { value, index });
   }
 

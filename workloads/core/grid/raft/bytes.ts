@@ -4,6 +4,7 @@ import type { Rope } from "#api/base/index.ts";
 import {
   assert,
   joined,
+  putAscii,
   References,
   ropeBytes,
   shortLivedBytes,
@@ -79,21 +80,15 @@ export class ByteWriter {
 
   /** Writes a length-prefixed UTF-8 text. */
   text(value: string): void {
-    // Fast path for short ASCII names; the general encoder costs microseconds.
     const length = value.length;
     this.reserve(length + VARINT_BYTES_MAX);
     const start = this.length;
     this.varint(length);
-    for (let at = 0; at < length; at += 1) {
-      const code = value.charCodeAt(at);
-      if (code > 0x7f) {
-        this.length = start;
-        this.bytes(utf8Encode(value));
-        return;
-      }
-      this.buffer[this.length + at] = code;
+    if (putAscii(this.buffer, this.length, value)) this.length += length;
+    else {
+      this.length = start;
+      this.bytes(utf8Encode(value));
     }
-    this.length += length;
   }
 
   /** Returns the output as an array of its own. The writer must not be used afterwards. */

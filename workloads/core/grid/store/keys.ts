@@ -7,7 +7,7 @@
 // records have the empty id. Among them, kind 3 is a request that is remembered by its idempotency
 // key, kind 13 is the expiry index, and kind 15 is the version floor. Shard 0xffffffff holds the
 // records of the store itself.
-import { assert, shortLivedBytes, utf8Decode, utf8Encode } from "#api/base/index.ts";
+import { assert, putAscii, shortLivedBytes, utf8Decode, utf8Encode } from "#api/base/index.ts";
 
 /** Kinds of records of an object, and of a shard. */
 export const RECORD_KIND = {
@@ -180,19 +180,10 @@ export function recordKey(shard: number, id: string, kind: number, entry = ""): 
   return plainKey(shard, id, kind, entry) ?? encodedKey(shard, id, kind, entry);
 }
 
-/** Fast path for ASCII texts, which nearly all keys have; a text encoder costs microseconds. */
+/** Fast path for ASCII texts, which nearly all keys have. */
 function plainKey(shard: number, id: string, kind: number, entry: string): Uint8Array | undefined {
   const key = shortLivedBytes(6 + id.length + entry.length);
-  for (let at = 0; at < id.length; at += 1) {
-    const unit = id.charCodeAt(at);
-    if (unit >= 0x80) return undefined;
-    key[4 + at] = unit;
-  }
-  for (let at = 0; at < entry.length; at += 1) {
-    const unit = entry.charCodeAt(at);
-    if (unit >= 0x80) return undefined;
-    key[6 + id.length + at] = unit;
-  }
+  if (!putAscii(key, 4, id) || !putAscii(key, 6 + id.length, entry)) return undefined;
   setShard(key, shard);
   key[5 + id.length] = kind;
   return key;

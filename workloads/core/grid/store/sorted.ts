@@ -1,4 +1,4 @@
-import { shortLivedBytes } from "#api/base/index.ts";
+import { latin1Text, putAscii, shortLivedBytes, unitAt } from "#api/base/index.ts";
 
 import type { ScanOptions } from "./port.ts";
 
@@ -120,30 +120,16 @@ function lowerBound(keys: readonly string[], key: string): number {
   return low;
 }
 
-/** Maximum number of bytes that are passed as arguments to one call. */
-const SPREAD = 4_096;
-
 /** Converts bytes to a string with one character per byte. */
 export function byteText(bytes: Uint8Array): string {
-  if (bytes.byteLength <= SPREAD) return spread(bytes);
-  let text = "";
-  for (let at = 0; at < bytes.byteLength; at += SPREAD) {
-    text += spread(bytes.subarray(at, at + SPREAD));
-  }
-  return text;
-}
-
-/**
- * Converts bytes to text with `apply`, which accepts an array-like and is several times faster than
- * spreading an iterator.
- */
-function spread(bytes: Uint8Array): string {
-  return String.fromCharCode.apply(undefined, bytes as unknown as number[]);
+  return latin1Text(bytes);
 }
 
 /** Converts a text from {@link byteText} back to bytes. */
 export function textBytes(text: string): Uint8Array {
-  const bytes = shortLivedBytes(text.length);
-  for (let at = 0; at < text.length; at += 1) bytes[at] = text.charCodeAt(at);
+  const { length } = text;
+  const bytes = shortLivedBytes(length);
+  if (putAscii(bytes, 0, text)) return bytes;
+  for (let at = 0; at < length; at += 1) bytes[at] = unitAt(text, at);
   return bytes;
 }

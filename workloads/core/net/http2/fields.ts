@@ -1,5 +1,7 @@
 // Validates the header fields of a message (RFC 9113, 8.2 and 8.3). A message that breaks these
 // rules may smuggle a request past a proxy, so it is malformed and goes no further.
+import { unitAt } from "#api/base/index.ts";
+
 import type { FieldList } from "./hpack/index.ts";
 
 /** The role of a field list in its message. */
@@ -25,7 +27,7 @@ export function fieldsProblem(fields: FieldList, of: FieldsOf): string | undefin
   for (let at = 0; at < fields.length; at += 2) {
     const name = fields[at] ?? "";
     const value = fields[at + 1] ?? "";
-    if (name.charCodeAt(0) === COLON) {
+    if (unitAt(name, 0) === COLON) {
       if (regular) return `${name} comes after other fields`;
       const bit = of === "trailers" ? undefined : PSEUDO[of][name];
       if (bit === undefined) return `${name} is not allowed here`;
@@ -81,7 +83,7 @@ export function joinedFieldOf(fields: FieldList, name: string): string | undefin
 export function trimmedFields(fields: FieldList): FieldList {
   for (let at = 1; at < fields.length; at += 2) {
     const value = fields[at] ?? "";
-    const isTrimmed = !isSpace(value.charCodeAt(0)) && !isSpace(value.charCodeAt(value.length - 1));
+    const isTrimmed = value === "" || !(isSpace(unitAt(value, 0)) || isSpace(unitAt(value, value.length - 1)));
     if (!isTrimmed) return allTrimmed(fields);
   }
   return fields;
@@ -134,12 +136,7 @@ function isWellFormed(name: string): boolean {
 
 /** Whether a field value is free of line ends and NUL (8.2.1). */
 function isValue(value: string): boolean {
-  const { length } = value;
-  for (let at = 0; at < length; at += 1) {
-    const code = value.charCodeAt(at);
-    if (code <= 0x0d && (code === 0 || code === 0x0a || code === 0x0d)) return false;
-  }
-  return true;
+  return !/[\0\r\n]/.test(value);
 }
 
 function isSpace(code: number): boolean {

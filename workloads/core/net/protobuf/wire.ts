@@ -4,6 +4,7 @@
 import type { Rope } from "#api/base/index.ts";
 import {
   joined,
+  putAscii,
   References,
   ropeBytes,
   shortLivedBytes,
@@ -226,13 +227,9 @@ export class WireWriter {
     this.#push(number * 8 + 2);
     const start = this.#length;
     this.#push(length);
-    for (let at = 0; at < length; at += 1) {
-      const unit = value.charCodeAt(at);
-      if (unit >= 0x80) {
-        this.#length = start;
-        return this.#sized(utf8Encode(value));
-      }
-      this.#bytes[this.#length + at] = unit;
+    if (!putAscii(this.#bytes, this.#length, value)) {
+      this.#length = start;
+      return this.#sized(utf8Encode(value));
     }
     this.#length += length;
     return this;

@@ -1,11 +1,8 @@
 // Writes the primitives of header blocks (RFC 7541 section 5). Strings are written without Huffman
 // coding, which would save a few bytes but take more time than the rest of a request's handling.
+import { putAscii, unitAt } from "#api/base/index.ts";
 
-/**
- * The initial buffer size: the largest that the runtime creates without a slow allocation from the
- * system.
- */
-const FIRST_BYTES = 64;
+const FIRST_BYTES = 256;
 /** An upper bound on the encoded size of any integer that is written here. */
 const INTEGER_BYTES_MAX = 6;
 const LENGTH_MASK = 0x7f;
@@ -38,20 +35,21 @@ export class BlockWriter {
    * because its low byte could be any character, such as a line feed.
    */
   text(text: string): void {
-    this.integer(0, LENGTH_MASK, text.length);
-    this.#reserve(text.length);
-    const bytes = this.#bytes;
+    const { length } = text;
+    this.integer(0, LENGTH_MASK, length);
+    this.#reserve(length);
     const start = this.#length;
-    for (let at = 0; at < text.length; at += 1) {
-      const code = text.charCodeAt(at);
-      bytes[start + at] = code <= LATIN1_MAX ? code : QUESTION_MARK;
+    this.#length = start + length;
+    if (putAscii(this.#bytes, start, text)) return;
+    for (let at = 0; at < length; at += 1) {
+      const code = unitAt(text, at);
+      this.#bytes[start + at] = code <= LATIN1_MAX ? code : QUESTION_MARK;
     }
-    this.#length = start + text.length;
   }
 
-  /** Returns a copy of the written bytes, and empties the writer. */
-  take(): Uint8Array<ArrayBuffer> {
-    const block = this.#bytes.slice(0, this.#length);
+  /** Returns a view of the written bytes, which the next block overwrites. */
+  take(): Uint8Array {
+    const block = this.#bytes.subarray(0, this.#length);
     this.#length = 0;
     return block;
   }

@@ -1,8 +1,9 @@
 // Decodes header blocks (RFC 7541 sections 3 and 6). It runs for every request, so an indexed field
 // costs only two lookups, and no object or closure is allocated per field.
+import { latin1Text, newLatin1Text } from "#api/base/index.ts";
+
 import { DynamicTable, FIELD_OVERHEAD_BYTES } from "./dynamic-table.ts";
 import { decodeHuffman, huffmanBytesMax } from "./huffman.ts";
-import { latin1Text } from "./latin1.ts";
 import {
   INCREMENTAL,
   INCREMENTAL_MASK,
@@ -114,8 +115,8 @@ export class HpackDecoder {
         const isKept = first >= INCREMENTAL;
         if (!isKept && first >= SIZE_UPDATE) this.#problem = "table size update after a field";
         const number = this.#integer(isKept ? INCREMENTAL_MASK : LITERAL_MASK);
-        name = number === 0 ? this.#text() : this.#nameOf(number);
-        value = this.#text();
+        name = number === 0 ? this.#text(latin1Text) : this.#nameOf(number);
+        value = this.#text(newLatin1Text);
         if (isKept && this.#problem === undefined) this.#table.insert(name, value);
       }
       listBytes += name.length + value.length + FIELD_OVERHEAD_BYTES;
@@ -158,7 +159,7 @@ export class HpackDecoder {
   }
 
   /** Reads a string literal (section 5.2). */
-  #text(): string {
+  #text(textOf: typeof newLatin1Text): string {
     const first = this.#block[this.#at];
     const length = this.#integer(LENGTH_MASK);
     const start = this.#at;
@@ -168,11 +169,11 @@ export class HpackDecoder {
     }
     if (this.#problem !== undefined) return "";
     this.#at = end;
-    if (first === undefined || first < HUFFMAN) return latin1Text(this.#block, start, end);
+    if (first === undefined || first < HUFFMAN) return textOf(this.#block, start, end);
     const bytesMax = huffmanBytesMax(length);
     const unpacked = bytesMax <= UNPACKED_BYTES ? this.#unpacked : new Uint8Array(bytesMax);
     const unpackedLength = decodeHuffman(this.#block, start, end, unpacked);
     if (unpackedLength < 0) this.#problem ??= "bad Huffman code";
-    return latin1Text(unpacked, 0, unpackedLength);
+    return textOf(unpacked, 0, unpackedLength);
   }
 }

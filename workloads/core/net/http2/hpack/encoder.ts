@@ -1,5 +1,7 @@
 // Encodes header blocks (RFC 7541 section 6), either as reusable blocks without the dynamic table,
 // or with that table for a client that sends the same fields repeatedly.
+import { shortLivedCopy } from "#api/base/index.ts";
+
 import { BlockWriter } from "./block-writer.ts";
 import type { FieldList } from "./decoder.ts";
 import { DynamicTable, FIELD_OVERHEAD_BYTES, TABLE_BYTES_DEFAULT } from "./dynamic-table.ts";
@@ -33,7 +35,7 @@ export function encodeFields(fields: FieldList): Uint8Array<ArrayBuffer> {
     const name = fields[at] ?? "";
     writeWithoutTable(writer, name, fields[at + 1] ?? "");
   }
-  return writer.take();
+  return writer.take().slice();
 }
 
 function writeWithoutTable(writer: BlockWriter, name: string, value: string): void {
@@ -78,7 +80,7 @@ export class HpackEncoder {
     this.#smallestBytesMax = Math.min(this.#smallestBytesMax, this.#nextBytesMax);
   }
 
-  /** Encodes the next block; the caller owns the result. Names must be in lower case. */
+  /** Encodes the next block; the result is short-lived. Names must be in lower case. */
   encode(fields: FieldList): Uint8Array<ArrayBuffer> {
     this.#writeSizeUpdates();
     for (let at = 0; at < fields.length; at += 2) {
@@ -87,7 +89,7 @@ export class HpackEncoder {
       if (this.#volatile.has(name)) writeWithoutTable(this.#writer, name, value);
       else this.#writeWithTable(name, value);
     }
-    return this.#writer.take();
+    return shortLivedCopy(this.#writer.take());
   }
 
   /** Section 4.2: if the size went down and up again, both changes must be signalled. */
