@@ -91,6 +91,8 @@ export interface Batch {
   readonly set?: Readonly<Record<string, Uint8Array | string>>;
   /** Type notes of entries in `set`; an entry that is set without one has none afterwards. */
   readonly notes?: ReadonlyMap<string, string>;
+  /** The keys in `set` that hold initial values, which yield to any other on Mst. @internal */
+  readonly initial?: readonly string[];
   /** The keys of the entries to delete. */
   readonly delete?: readonly string[];
   /**
@@ -442,6 +444,7 @@ export function batchRequestOf(ref: ObjectRef, batch: Batch): BatchSetValuesRequ
     ...scope(ref),
     values: mapValues(batch.set ?? {}, batch.notes),
     deleteKeys: [...(batch.delete ?? [])],
+    initialKeys: [...(batch.initial ?? [])],
     later: (batch.later ?? []).map(queued),
     ...(batch.expectedVersion === undefined
       ? {}

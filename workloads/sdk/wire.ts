@@ -27,7 +27,7 @@ export function encodeResponse({ payload, status, headers }: FunctionResponse): 
   return writer.finish();
 }
 
-/** Encodes an oprc.BatchSetValuesRequest. */
+/** Encodes an oprc.BatchSetValuesRequest. It lacks `initial`, because no Mst shard gets it. */
 export function encodeBatch(ref: ObjectRef, batch: Batch): Uint8Array {
   const { set = {}, notes, delete: deletes = [], expectedVersion, later = [] } = batch;
   const writer = new WireWriter().text(1, ref.class).varint(2, ref.partition).text(4, ref.object);

@@ -117,4 +117,24 @@ export const MERGE_MUTANTS: readonly Mutant[] = [
       inMerge("document merges documents created concurrently, and deletes only those it has seen"),
     ],
   },
+  {
+    id: "initial-value-wins",
+    breaks: "an initial value overwrites the change of another replica",
+    file: WRITE,
+    find: "set.isInitial === true ? draft.lowest(set.key) : draft.stamp",
+    replace: "draft.stamp",
+    killers: [
+      testsOf("workloads/odgm/shards/mst/mst-initial-values.test.ts")(
+        "the initial value of a new object yields to an earlier change",
+      ),
+    ],
+  },
+  {
+    id: "initial-value-below-cut",
+    breaks: "a tombstone that only another replica still has deletes an initial value",
+    file: WRITE,
+    find: "Math.max(cut, ...times)",
+    replace: "Math.max(0, ...times)",
+    killers: [inMerge("an initial register replaces a deleted entry, but no concurrent change")],
+  },
 ];

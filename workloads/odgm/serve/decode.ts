@@ -222,6 +222,7 @@ function decodeBatch(bytes: Uint8Array, settings: DecodeSettings): ObjectWriteRe
     kind: "mutate",
     id,
     sets,
+    initial: request.initial,
     deletes,
     create: false,
     ...expected,

@@ -125,8 +125,8 @@ export function registersOf({ fields, bare }: MapCell): readonly MapField[] {
 }
 
 /**
- * Compares stamps. Only damage gives two values one stamp; then a tombstone wins, or else the
- * greater bytes.
+ * Compares stamps. Only initial values and damage give two values one stamp; then a tombstone wins,
+ * or else the greater bytes.
  */
 function isLater(a: MapField, b: MapField): boolean {
   const order = compareStamps(a.stamp, b.stamp);

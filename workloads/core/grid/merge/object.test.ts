@@ -15,6 +15,7 @@ import {
   purgeObject,
   visibleEntries,
 } from "./index.ts";
+import { msOfTime, STAMPS_PER_MS } from "./stamp.ts";
 import {
   anyHistory,
   fingerprint,
@@ -35,7 +36,7 @@ function written(
   return outcome.state;
 }
 
-function set(kind: CellKind, value: string, key = "k"): MergeWrite {
+function set(kind: CellKind, value: string, key = "k"): MergeWrite & { kind: "mutate" } {
   const sets = [{ key, kind, value: utf8Encode(value) }];
   return { kind: "mutate", sets, deletes: [], create: false };
 }
@@ -218,6 +219,46 @@ describe("counter", () => {
       wordDocuments,
     );
     expect(outcome).toMatchObject({ kind: "invalid", key: "k" });
+  });
+});
+
+describe.each([
+  ["register", "start", "changed"],
+  ["map", '{"f":0}', '{"f":1}'],
+] as const)("an initial %s", (kind, first, changed) => {
+  function initialised(state: ObjectState | undefined, time: number, cut = 0): ObjectState {
+    const sets = [{ key: "k", kind, value: utf8Encode(first), isInitial: true }];
+    const write = { kind: "mutate", sets, deletes: [], create: false } as const;
+    const times = { expiredMs: msOfTime(time), beginsMs: msOfTime(time), cut };
+    const outcome = applyMergeWrite(state, write, { time, node: "z" }, wordDocuments, times);
+    if (outcome.kind !== "written") throw new Error(`expected a write, got ${outcome.kind}`);
+    return outcome.state;
+  }
+  const old = written(undefined, set(kind, first), 10);
+  const sets = [{ key: "k", kind, value: utf8Encode(first), ttlMs: 1 }];
+  const brief = { kind: "mutate", sets, deletes: [], create: false } as const;
+  const LATE = 10 * STAMPS_PER_MS;
+
+  it.each([
+    ["a deleted entry", written(old, dropKey, 20)],
+    ["a deleted object", written(old, { kind: "delete" }, 20)],
+    ["an expired entry", written(undefined, brief, 20)],
+    ["an expired object", written(undefined, { ...set(kind, first), ttlMs: 1 }, 20)],
+  ])("replaces %s, but no concurrent change", (_, gone) => {
+    const there = written(gone, set(kind, changed), LATE);
+    for (const here of [
+      initialised(gone, LATE + 1),
+      initialised(purgeObject(gone, LATE - 1), LATE + 1, LATE - 1),
+    ]) {
+      expect(decodeObject(encodeObject(here))).toEqual(here);
+      expect(view(merged(here, gone))).toEqual({ k: first });
+      expect(view(merged(here, there))).toEqual({ k: changed });
+    }
+  });
+
+  it("leaves a value alone", () => {
+    const state = written(undefined, set(kind, changed), 10);
+    expect(() => initialised(state, 20)).toThrow("got unchanged");
   });
 });
 

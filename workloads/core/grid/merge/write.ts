@@ -1,11 +1,15 @@
 // Applies local writes. All changes of a request share one stamp, so that the request is atomic on
 // every replica that merges it.
+//
+// Only initial values get another stamp. A replica stores them for the fields that it lacks, while
+// another one may just have changed such a field. So they get the lowest stamp that outlives the
+// deletions which this replica knows or has purged. Every write that it has not seen is later.
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 
 import { compareBytes, compareText } from "../store/index.ts";
 import type { Cell, CellKind, CounterCell, Documents, MapField } from "./cells.ts";
-import { COUNT_MAX, countOf, endCell, isLive } from "./cells.ts";
-import { endedCells, endRegister } from "./ends.ts";
+import { COUNT_MAX, countOf, endCell, isLive, latestStamp } from "./cells.ts";
+import { endedCells, endRegister, objectAsOf } from "./ends.ts";
 import type { ObjectState } from "./object.ts";
 import { cellKey, endKey, entryKeyOf, isEndKey, normalise, objectExists } from "./object.ts";
 import { compareStamps, msOfTime, type Stamp } from "./stamp.ts";
@@ -22,6 +26,8 @@ export interface EntrySet {
   readonly value: Uint8Array;
   /** The entry's time to live; if absent, the entry lives as long as the object. */
   readonly ttlMs?: number | undefined;
+  /** The value is set only if the entry has none, and it yields to concurrent writes. */
+  readonly isInitial?: boolean;
 }
 
 /** A request on one object. */
@@ -41,12 +47,14 @@ export type MergeWrite =
   | { readonly kind: "add"; readonly key: string; readonly amount: number }
   | { readonly kind: "delete" };
 
-/** The wall-clock times of a write. They differ only while the local clock may be wrong. */
+/** The times of a write. The wall-clock ones differ only while the local clock may be wrong. */
 export interface WriteTimes {
   /** The write deletes the values that have expired by this time. */
   readonly expiredMs: number;
   /** The times to live that this write sets are counted from this time. */
   readonly beginsMs: number;
+  /** The stamp time up to which the replica has all writes, and may have purged tombstones. */
+  readonly cut: number;
 }
 
 /** The result of a write. */
@@ -70,14 +78,16 @@ export function applyMergeWrite(
   documents: Documents,
   times?: WriteTimes,
 ): MergeOutcome {
-  const { expiredMs = msOfTime(issued.time), beginsMs = expiredMs } = times ?? {};
+  const { expiredMs = msOfTime(issued.time), beginsMs = expiredMs, cut = 0 } = times ?? {};
   const isBehind = stored !== undefined && compareStamps(stored.modified, issued) >= 0;
   const stamp = isBehind ? { time: stored.modified.time + 1, node: issued.node } : issued;
   const base = stored ?? { deletedAt: undefined, existsAt: undefined, cells: new Map() };
   // Values that have expired are deleted under this write's stamp.
   const ended = stored && endedCells(stored, expiredMs, stamp);
   const cells = ended?.cells ?? new Map(base.cells);
-  const draft: Draft = { cells, stamp, beginsMs, documents, changed: false };
+  const lowest = (key: string): Stamp =>
+    lowestStamp(stored && objectAsOf(stored, expiredMs), key, cut);
+  const draft: Draft = { cells, stamp, lowest, beginsMs, documents, changed: false };
   const exists = stored !== undefined && ended?.isOver !== true && objectExists(stored);
   if (write.kind === "delete") return exists ? deleteObject(draft) : { kind: "unchanged" };
   const failure = write.kind === "add" ? addTo(draft, write) : mutate(draft, write, exists);
@@ -89,15 +99,30 @@ export function applyMergeWrite(
   return { kind: "written", state: normalise(state) };
 }
 
+const KINDS: readonly CellKind[] = ["register", "counter", "map", "document"];
+
 interface Draft {
   readonly cells: Map<string, Cell>;
   readonly stamp: Stamp;
+  /** The stamp of an entry's initial value. */
+  readonly lowest: (entryKey: string) => Stamp;
   readonly beginsMs: number;
   readonly documents: Documents;
   changed: boolean;
 }
 
 type Failure = Extract<MergeOutcome, { kind: "invalid" }>;
+
+/** The first stamp after the cut and after the deletions of this entry, which has no value. */
+function lowestStamp(present: ObjectState | undefined, entryKey: string, cut: number): Stamp {
+  const tombstones = valueCellsOf(present?.cells, entryKey).map((cell) => latestStamp(cell));
+  const times = [present?.deletedAt, ...tombstones].map((stamp) => stamp?.time ?? 0);
+  return { time: Math.max(cut, ...times) + 1, node: "" };
+}
+
+function valueCellsOf(cells: ObjectState["cells"] | undefined, entryKey: string): readonly Cell[] {
+  return KINDS.flatMap((kind) => cells?.get(cellKey(kind, entryKey)) ?? []);
+}
 
 function deleteObject(draft: Draft): MergeOutcome {
   for (const [key, cell] of draft.cells) {
@@ -120,6 +145,7 @@ function mutate(
   if (write.create && !exists) draft.changed = true;
   const sets = new Map(write.sets.map((set) => [set.key, set]));
   for (const set of sets.values()) {
+    if (set.isInitial === true && valueCellsOf(draft.cells, set.key).some(isLive)) continue;
     const failure = setEntry(draft, set);
     if (failure !== undefined) return failure;
     setEnd(draft, set.key, set.ttlMs);
@@ -141,14 +167,16 @@ function setEntry(draft: Draft, set: EntrySet): Failure | undefined {
   removeOtherKinds(draft, set);
   draft.changed = true;
   const key = cellKey(set.kind, set.key);
+  // Counters and documents merge concurrent writes, so no stamp of theirs overwrites one.
+  const stamp = set.isInitial === true ? draft.lowest(set.key) : draft.stamp;
   switch (set.kind) {
     case "register":
-      draft.cells.set(key, { kind: "register", stamp: draft.stamp, value: set.value });
+      draft.cells.set(key, { kind: "register", stamp, value: set.value });
       return undefined;
     case "counter":
       return setCount(draft, set);
     case "map":
-      return setMap(draft, set);
+      return setMap({ ...draft, stamp }, set);
     case "document":
       return setDocument(draft, set);
   }
@@ -156,7 +184,7 @@ function setEntry(draft: Draft, set: EntrySet): Failure | undefined {
 
 function removeOtherKinds(draft: Draft, set: EntrySet): void {
   const own = cellKey(set.kind, set.key);
-  for (const kind of ["register", "counter", "map", "document"] as const) {
+  for (const kind of KINDS) {
     const key = cellKey(kind, set.key);
     const cell = key === own ? undefined : draft.cells.get(key);
     if (cell !== undefined && isLive(cell)) draft.cells.set(key, endCell(cell, draft.stamp));

@@ -126,8 +126,8 @@ export function writeTimesOf(
   { nowMs, cut, isAgreed }: { nowMs: number; cut: number; isAgreed: boolean },
 ): WriteTimes {
   const stampMs = msOfTime(stamp.time);
-  if (stampMs <= nowMs + CLOCK_BOUND_MS) return { expiredMs: stampMs, beginsMs: stampMs };
-  return { expiredMs: nowMs, beginsMs: isAgreed ? Math.max(nowMs, msOfTime(cut)) : stampMs };
+  if (stampMs <= nowMs + CLOCK_BOUND_MS) return { expiredMs: stampMs, beginsMs: stampMs, cut };
+  return { expiredMs: nowMs, beginsMs: isAgreed ? Math.max(nowMs, msOfTime(cut)) : stampMs, cut };
 }
 
 function timeSpan(ms: number): number {

@@ -55,6 +55,8 @@ export type ObjectWrite =
       readonly id: string;
       /** If several sets have the same key, the last one wins. */
       readonly sets: readonly Entry[];
+      /** Keys of the sets that hold initial values. Only Mst shards treat them differently. */
+      readonly initial?: readonly string[] | undefined;
       /** Keys of the entries to delete, applied after the sets. */
       readonly deletes: readonly string[];
       /** New trigger configuration, encoded oprc.ObjectEvent. */

@@ -54,6 +54,8 @@ export interface BatchRequest extends ObjectRequest {
   readonly sets: readonly Entry[];
   readonly deletes: readonly string[];
   readonly later: readonly LaterCall[];
+  /** See `ObjectWrite.initial`; undefined if there are none. */
+  readonly initial: readonly string[] | undefined;
 }
 
 /** The request of ListValues, and of ListObjects, which has no object id. */
@@ -148,6 +150,7 @@ export function decodeBatchRequest(bytes: Uint8Array): BatchRequest | undefined 
   const sets: Entry[] = [];
   const deletes: string[] = [];
   const later: LaterCall[] = [];
+  let initial: string[] | undefined;
   while (fields.next()) {
     if (readClass(fields, request)) continue;
     if (fields.number === 4) nameObject(request, fields);
@@ -157,8 +160,9 @@ export function decodeBatchRequest(bytes: Uint8Array): BatchRequest | undefined 
     else if (fields.number === 6) deletes.push(fields.text());
     else if (fields.number === 7) request.expectedVersion = fields.varint;
     else if (fields.number === 1001) request.expectedDigest = fields.bytes();
+    else if (fields.number === 1004) (initial ??= []).push(fields.text());
   }
-  return fields.isWhole ? { ...request, sets, deletes, later } : undefined;
+  return fields.isWhole ? { ...request, sets, deletes, later, initial } : undefined;
 }
 
 /** The conditions of an oaas.ConditionalBatchRequest, whose other fields are those of a batch. */

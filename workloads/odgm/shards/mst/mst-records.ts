@@ -6,7 +6,12 @@
 // A register holds an encoded oprc.ValData as it came; of the other kinds the core sees the data
 // alone. The trigger configuration of an object is the register of the empty entry key.
 import { assert } from "#api/base/index.ts";
-import type { CellKind, MergeWrite, ObjectState } from "#workloads/core/grid/merge/index.ts";
+import type {
+  CellKind,
+  EntrySet,
+  MergeWrite,
+  ObjectState,
+} from "#workloads/core/grid/merge/index.ts";
 import {
   digestInput,
   objectExists,
@@ -94,12 +99,13 @@ const EVENT = "";
 export function mergeWriteOf(write: ObjectWrite, kinds: ReadonlyMap<string, CellKind>): MergeWrite {
   if (write.kind === "delete") return { kind: "delete" };
   const { ttlMs, entryTtls = [] } = write.terms ?? {};
-  const sets = write.sets.map((entry) => {
+  const initial = new Set(write.initial);
+  const sets: EntrySet[] = write.sets.map((entry) => {
     const ttl = entryTtls.find(({ key }) => key === entry.key);
-    return { ...setOf(entry, kinds), ttlMs: ttl?.ttlMs };
+    return { ...setOf(entry, kinds), ttlMs: ttl?.ttlMs, isInitial: initial.has(entry.key) };
   });
   if (write.event !== undefined) {
-    sets.push({ key: EVENT, kind: "register", value: write.event, ttlMs: undefined });
+    sets.push({ key: EVENT, kind: "register", value: write.event });
   }
   return { kind: "mutate", sets, deletes: write.deletes, create: write.create, ttlMs };
 }

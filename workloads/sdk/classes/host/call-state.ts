@@ -41,6 +41,8 @@ export interface Changes {
   readonly changed: readonly string[];
   /** The fields to write: the changed ones, and those that are not stored yet. */
   readonly fields: Entries;
+  /** The names of the latter. */
+  readonly unstored: readonly string[];
   readonly tables: readonly (OpenTable & RowChanges)[];
 }
 
@@ -92,11 +94,11 @@ export class CallState {
   /** Computes the method's changes. Throws for a value that cannot be stored. */
   changes(): Changes {
     const { warn } = this.#source;
-    const { changed, entries } = this.#fields.changes(warn);
+    const { changed, unstored, entries } = this.#fields.changes(warn);
     const tables = this.#tables.map((table) => ({ ...table, ...table.rows.changes(warn) }));
     const changedTables = tables.filter(({ sets, deletes }) => sets.size + deletes.length > 0);
     const names = [...changed, ...changedTables.map(({ name }) => name)];
-    return { changed: names, fields: entries, tables };
+    return { changed: names, fields: entries, unstored, tables };
   }
 
   /**
@@ -126,6 +128,7 @@ export class CallState {
     if (sets.size + deletes.length + calls.length === 0 && stored !== undefined) return undefined;
     return {
       ...setOf(sets),
+      initial: changes.unstored,
       delete: deletes,
       expectedVersion: stored?.version ?? 0n,
       later: calls,

@@ -80,13 +80,15 @@ export class Fields {
 
   /**
    * The names of the fields that the method has changed, and the entries to write: those fields and
-   * the ones that are not stored yet. Throws for a value that cannot be stored.
+   * the `unstored` ones, which keep their initial values. Throws for a value that cannot be stored.
    */
   changes(warn: (message: string) => void): {
     readonly changed: readonly string[];
+    readonly unstored: readonly string[];
     readonly entries: Entries;
   } {
     const changed: string[] = [];
+    const unstored: string[] = [];
     const entries = new Map<string, Encoded>();
     for (const [name, table] of this.#tables) {
       if (this.#fields[name] === table) continue;
@@ -103,6 +105,7 @@ export class Fields {
       const isChanged = before?.json !== json || before.note !== note;
       if (isChanged) changed.push(name);
       else if (this.#stored?.entries.has(name) === true) continue;
+      else unstored.push(name);
       assertLoadable(name, initial, value, { json, note });
       // The added space keeps readers from taking this value for the marker of a table.
       const text = json === TABLE_MARKER ? `${json} ` : json;
@@ -112,7 +115,7 @@ export class Fields {
       });
     }
     this.#warnOfRenames(warn);
-    return { changed, entries };
+    return { changed, unstored, entries };
   }
 
   /** A stored entry without a field, beside a field without an entry, suggests a rename. */
