@@ -1259,8 +1259,9 @@ spec:
                           - Remove
                           - List
                       codeRevision:
-                        description: Identifies the code of a workflow. When it changes, the waiting calls check their
-                          conditions again.
+                        description: The revisions of the code that serve a workflow or durable method, separated by commas.
+                          A call stays on the one that has begun it. After a change, waiting
+                          workflows check their conditions.
                         type: string
                         maxLength: 128
                       disabled:

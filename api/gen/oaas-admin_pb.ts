@@ -1636,7 +1636,8 @@ export type CollectionFunction = Message<"oaas.CollectionFunction"> & {
   workflow: boolean;
 
   /**
-   * Of a workflow: changes when other code serves it, so that its conditions are checked again.
+   * The revisions that serve a workflow or, during a rollout, a durable method. A call stays on the
+   * one that has begun it, and a change makes workflows check their conditions again.
    *
    * @generated from field: string code_revision = 75;
    */

@@ -44,7 +44,7 @@ import { planLogReads, withExceptions, type ReadLogs } from "./plan/exceptions.t
 import { withKnative } from "./plan/knative.ts";
 import { withFreeze } from "./plan/freeze.ts";
 import { withFunctionUrl } from "./plan/function-urls.ts";
-import { codeRevisionOf } from "./plan/code-revision.ts";
+import { codeRevisionOf, rolloutRevisionsOf } from "./plan/code-revision.ts";
 import { indexesOf } from "./plan/indexes.ts";
 import { methodsOf, withMethods } from "./plan/methods.ts";
 import type { FunctionPlan, ObservedEnvironment, ObservedRuntime } from "./plan/observed.ts";
@@ -108,6 +108,8 @@ export interface RuntimePlan {
   readonly indexes: readonly IndexDefinition[];
   /** Identifies the code that serves them; undefined for a class without code. */
   readonly codeRevision: string | undefined;
+  /** The revisions between which durable calls must not move; undefined outside of a rollout. */
+  readonly rolloutRevisions: string | undefined;
   /** The plan of the class's collection; undefined for a class without data. */
   readonly collection: CollectionPlan | undefined;
   /** Labels of the nodes on which everything runs. */
@@ -179,6 +181,7 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
     methods,
     indexes: indexesOf(observed.runtime, observed.pods),
     codeRevision: codeRevisionOf(observed.runtime, observed.pods),
+    rolloutRevisions: rolloutRevisionsOf(observed.runtime, observed.pods),
     collection,
     nodeSelector: environment.nodeSelector,
     zenohRouters: environment.zenohRouters,

@@ -370,7 +370,14 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
       {
         name: binding.name,
         stateless: binding.stateless,
-        ...(isMethod ? methodRouteOf(method, runtime.spec.durableCalls, plan.codeRevision) : {}),
+        ...(isMethod
+          ? methodRouteOf(
+              method,
+              runtime.spec.durableCalls,
+              plan.codeRevision,
+              plan.rolloutRevisions,
+            )
+          : {}),
         ...routeTimeouts(runtime, target, method),
         ...way,
         ...(target.protocol === "Grpc" ? {} : { protocol: target.protocol }),

@@ -49,7 +49,7 @@ export default class Cart extends OaaSObject {
    * Pays for an order, which stays open until the provider confirms. A failed call is retried.
    * Attempts are short and the cart is free between them, so the user can go on shopping.
    */
-  @method({ durable: { hold: false }, timeout: 3_000 })
+  @method({ durable: { hold: false, finalErrors: true }, timeout: 3_000 })
   async settle(key: string) {
     const purchase = await this.orders.get(key);
     if (purchase === undefined) throw new OaaSError(`there is no order ${key}`);

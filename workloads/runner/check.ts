@@ -21,7 +21,7 @@ import {
 
 import { compileClass } from "./compile.ts";
 import { loadClass, reportOf } from "./load.ts";
-import { writeModule } from "./module-folder.ts";
+import { writeCodeHash, writeModule } from "./module-folder.ts";
 import { sourceNameOf } from "./source-name.ts";
 
 const PROBLEMS_SHOWN = 5;
@@ -51,6 +51,7 @@ export async function checkSource(source: string, name: string, path: string): P
     throw new SourceError(compiled.problems.slice(0, PROBLEMS_SHOWN).join("\n"));
   }
   await writeFile(path, compiled.code);
+  await writeCodeHash(path, source);
   return await checkModule(path, file);
 }
 

@@ -3,7 +3,8 @@
 //
 // Files and packages are listed in the bundle's first line, so its digest covers them. That line
 // throws if it is run, so a runner that does not unpack it refuses the class.
-import { mkdir, rm, symlink, writeFile } from "node:fs/promises";
+import { hash } from "node:crypto";
+import { mkdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
 import { sdkModule } from "./compile.ts";
@@ -11,6 +12,10 @@ import { sdkModule } from "./compile.ts";
 /** The name of the module in its folder. */
 export const MODULE_FILE = "class.mjs";
 
+/** No file of a bundle can have this path. */
+const HASH_FILE = "node_modules/.oaas-code-hash";
+/** Every record of a call stores the hash, so it is cut to 72 bits. */
+const HASH_LENGTH = 12;
 const HEADER = 'throw new Error("this bundle carries files: upgrade the operator to run it"); // ';
 const PACKAGE_NAME = /^(@[\w~-][\w.~-]*\/)?[\w~-][\w.~-]*$/;
 
@@ -71,6 +76,21 @@ export async function writeModule(
   await writeFile(join(sdk, "package.json"), '{"type":"module","exports":"./index.js"}');
   await writeFile(join(sdk, "index.js"), sdkModule());
   await writeFile(path, code);
+  await writeCodeHash(path, bundle);
+}
+
+/**
+ * Stores the hash of the source or bundle from which the module `path` was made. The module itself
+ * can differ between releases of the compiler.
+ */
+export async function writeCodeHash(path: string, text: string): Promise<void> {
+  const file = await withParent(join(dirname(path), HASH_FILE));
+  await writeFile(file, hash("sha256", text, "base64url").slice(0, HASH_LENGTH));
+}
+
+/** The hash that {@link writeCodeHash} has stored for the module `path`. */
+export function readCodeHash(path: string): Promise<string> {
+  return readFile(join(dirname(path), HASH_FILE), "utf8");
 }
 
 function parseBundle(bundle: string): Attachments & { readonly code: string } {

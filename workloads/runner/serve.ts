@@ -17,6 +17,7 @@ import { startWatchdog } from "./crashes/watchdog.ts";
 import { describerOf } from "./describe.ts";
 import { isIsolated } from "./isolation.ts";
 import { loadClass } from "./load.ts";
+import { readCodeHash } from "./module-folder.ts";
 import { classLogger } from "./unhandled.ts";
 
 const GATEWAY = "gateway.oaas-system.svc:8080";
@@ -51,6 +52,7 @@ export async function serveClass(
   const namespace = env[RUNNER_ENV.namespace];
   const runner = {
     isIsolated: isIsolated(await readFile(path, "utf8")),
+    codeHash: await readCodeHash(path),
     describe: describerOf(target, log),
     socket,
     watcher: await startWatchdog(processLimitsOf(env), onFirstCall),

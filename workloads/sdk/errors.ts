@@ -138,6 +138,12 @@ export function needsRollout(reason: string): GrpcFailure {
   return notNow(`${OTHER_VERSION_MESSAGE}: ${reason}`, { details: { needsRollout: true } });
 }
 
+/** Refuses a durable call before its method has run, because it stays on this other revision. */
+export function ownedBy(revision: string): GrpcFailure {
+  const details = { needsRollout: true, hasOtherOwner: true };
+  return notNow(`${OTHER_VERSION_MESSAGE}: revision ${revision} has begun it`, { details });
+}
+
 /** Refuses a call so that it can be tried again: no result is recorded under its key. */
 export function notNow(message: string, fields?: FailureFields): GrpcFailure {
   return new GrpcFailure(GrpcCode.unavailable, AWAY, message, fields);

@@ -30,6 +30,8 @@ export interface Invocation {
   readonly terms?: AttemptTerms | undefined;
   /** The version of the running code; undefined if it is unknown. @internal */
   readonly revision?: string | undefined;
+  /** The hash of the running class's source or bundle; undefined if it is unknown. @internal */
+  readonly codeHash?: string | undefined;
   /** The options of the call: `accept`, `content-type`, the trace, and those of the caller. */
   readonly options: Readonly<Record<string, string>>;
   /** The body of the request; {@link jsonPayload} parses it. */

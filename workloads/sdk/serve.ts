@@ -78,6 +78,8 @@ export interface ServeOptions {
 /** The facts that oaas.Runner reports about its class, and the parts of its supervision. */
 export interface RunnerOptions {
   readonly isIsolated: boolean;
+  /** The hash of the class's source or bundle, which the records of its calls store. */
+  readonly codeHash?: string;
   /** Returns an encoded oaas.ClassDescription. */
   readonly describe?: () => Uint8Array;
   /** The handle of a bound socket, which replaces host and port. */
@@ -206,7 +208,12 @@ function invocationOf(
   request: InvocationRequest | ObjectInvocationRequest,
   object: string | undefined,
   context: ServerContext,
-  { caller, carried, revision }: Pick<Invocation, "caller" | "carried" | "revision">,
+  {
+    caller,
+    carried,
+    revision,
+    codeHash,
+  }: Pick<Invocation, "caller" | "carried" | "revision" | "codeHash">,
 ): Invocation {
   const left = Math.ceil(context.deadlineAtMs - performance.now());
   const call: Omit<Invocation, "signal"> = {
@@ -220,6 +227,7 @@ function invocationOf(
     durable: parseDurableAttempt(context.header(DURABLE_HEADER)),
     terms: parseAttemptTerms(context.header(TERMS_HEADER)),
     revision: revision === "" ? undefined : revision,
+    codeHash,
     options: request.options,
     payload: request.payload,
     remainingMs: Number.isFinite(left) ? Math.max(1, left) : UNBOUNDED_MS,
@@ -304,6 +312,7 @@ export async function serveFunctions(
       caller: admitted?.caller,
       carried,
       revision,
+      codeHash: runner?.codeHash,
     });
     const served = instead === undefined ? handlers : { "*": instead };
     const handle = (): Promise<FunctionResponse> => invoke(served, call, log);

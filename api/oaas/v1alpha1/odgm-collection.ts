@@ -251,8 +251,8 @@ export interface FunctionRoute extends RouteOptions {
   /** It needs no object. Default false. */
   readonly stateless?: boolean;
   /**
-   * Identifies the code of a workflow. When it changes, the waiting calls check their conditions
-   * again.
+   * The revisions of the code that serve a workflow or durable method, separated by commas. A call
+   * stays on the one that has begun it. After a change, waiting workflows check their conditions.
    *
    * @maxLength 128
    */

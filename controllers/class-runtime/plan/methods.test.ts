@@ -164,6 +164,30 @@ describe("the children of a class with code", () => {
     expect(routes({ functions, resolvedClass })).toEqual([]);
   });
 
+  it.each([
+    ["two versions that serve", { status: {} }, "new,old"],
+    ["a version that starts", { status: { conditions: [] } }, "new,old"],
+    ["a version that has failed", { status: { conditions: [], phase: "Failed" } }, undefined],
+    ["a version that drains", { status: {}, deletionTimestamp: "2030" }, undefined],
+  ])("name the revisions of a durable method with %s", (_, { status, ...metadata }, want) => {
+    const podOf = (hash: string): Pod => {
+      const made = pod("methods pay:d list:r");
+      const labels = { ...made.metadata?.labels, "pod-template-hash": hash };
+      return { ...made, metadata: { labels } };
+    };
+    const one = podOf("new");
+    const other = {
+      metadata: { ...one.metadata, ...metadata },
+      status: { ...one.status, ...status },
+    };
+    const observed = observedWith([podOf("old"), other], {});
+    const made = render(observed, plan(observed), { systemNamespace: "s", runnerImage: "r" });
+    const all = (made as readonly OdgmCollection[]).flatMap((child) => child.spec?.routes ?? []);
+    expect(Object.fromEntries(all.map((route) => [route.name, route.codeRevision]))).toEqual({
+      pay: want,
+    });
+  });
+
   it("tell the runner of Mst shards, and of no others", () => {
     const variable = JSON.stringify({ name: "OAAS_SHARD_TYPE", value: "Mst" });
     expect(children({ collection: { shardType: "Mst" } })).toContain(variable);

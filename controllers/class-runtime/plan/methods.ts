@@ -53,7 +53,11 @@ export function runningReportsOf(
   return own && reportsOf(own.filter((pod) => podTrouble(pod) === undefined || isReady(pod)));
 }
 
-function codePodsOf({ spec }: ClassRuntime, pods: readonly Pod[]): readonly Pod[] | undefined {
+/** The pods that run the class's code; undefined for a class without code. */
+export function codePodsOf(
+  { spec }: ClassRuntime,
+  pods: readonly Pod[],
+): readonly Pod[] | undefined {
   const code = (spec.functions ?? []).find((fn) => fn.provision?.code !== undefined);
   if (code === undefined) return undefined;
   return pods.filter((pod) => pod.metadata?.labels?.[LABELS.function] === labelValue(code.name));
@@ -86,17 +90,19 @@ export function withMethods(
   });
 }
 
-/** The part of a route that a method decides. `codeRevision` identifies the code that serves. */
+/** The part of a route that a method decides. code-revision.ts explains the last two arguments. */
 export function methodRouteOf(
   method: MethodStatus,
   durableCalls: DurableCalls | undefined,
   codeRevision: string | undefined,
+  rolloutRevisions?: string,
 ): Omit<FunctionRoute, "name"> {
+  const ofDurable = method.durable === true ? rolloutRevisions : undefined;
   return present({
     method: true,
     ...routeOptionsOf(method),
     hold: effectiveHold(method, durableCalls) || undefined,
-    codeRevision: method.workflow === true ? codeRevision : undefined,
+    codeRevision: method.workflow === true ? codeRevision : ofDurable,
   });
 }
 

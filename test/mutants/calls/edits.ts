@@ -6,6 +6,8 @@ import { story } from "./story.ts";
 
 const outlined = testsOf("workloads/sdk/classes/host/workflow/outline.test.ts");
 const replayed = testsOf("workloads/sdk/classes/host/workflow/replay.test.ts");
+const versioned = testsOf("workloads/sdk/classes/host/steps/code-versions.test.ts");
+const rolled = testsOf("test/conformance/sdk/rollout.test.ts");
 const checked = testsOf("workloads/sdk/classes/host/workflow/check.test.ts");
 
 /** Mutants of keys, replays, markers and the check at a deploy. */
@@ -164,6 +166,52 @@ export const EDITS_MUTANTS: readonly Mutant[] = [
       replayed(
         "an acceptance ends at the result of a resumed call, where its dry run says that it stops",
       ),
+    ],
+  },
+  {
+    id: "wait-without-hash",
+    breaks: "A new memory limit parks a workflow that skips an ended sleep.",
+    file: "workloads/sdk/classes/host/workflow/waker.ts",
+    find: "renderCodeVersion(steps.journal)",
+    replace: 'steps.journal.revision ?? ""',
+    killers: [versioned("a workflow that skips an ended sleep goes on after a new memory limit")],
+  },
+  {
+    id: "runner-without-hash",
+    breaks: "A call waits for pods that differ only in their settings.",
+    file: "workloads/sdk/serve.ts",
+    find: "codeHash: runner?.codeHash",
+    replace: "codeHash: undefined",
+    killers: [rolled("a call moves to pods that have the same code")],
+  },
+  {
+    id: "other-code-takes-call",
+    breaks: "Old code finishes a call that new code has begun.",
+    file: "workloads/sdk/classes/host/attempt.ts",
+    find: "if (owner !== undefined) throw",
+    replace: "if (false) throw",
+    killers: [versioned("a durable method in a rollout stays on its code")],
+  },
+  {
+    id: "first-writer-owns-call",
+    breaks: "A call that has moved to other code returns to the first.",
+    file: "workloads/sdk/classes/host/steps/code-versions.ts",
+    find: ">= (latest.number ?? 0)",
+    replace: "<= (latest.number ?? Infinity)",
+    killers: [
+      versioned(
+        "a workflow in a rollout belongs to the later of two versions that have both recorded steps",
+      ),
+    ],
+  },
+  {
+    id: "refused-connection-reused",
+    breaks: "A call never reaches its code, because the pool has connections to other pods.",
+    file: "workloads/platform/functions/pool.ts",
+    find: "this.#pick(upstream, call.avoids)",
+    replace: "this.#pick(upstream)",
+    killers: [
+      rolled("a call stays on its code, although all pooled connections lead to other code"),
     ],
   },
 ];

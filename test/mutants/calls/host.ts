@@ -4,6 +4,7 @@ import type { Mutant } from "#hack/mutants/model.ts";
 import { testsOf } from "../killer.ts";
 import { story } from "./story.ts";
 
+const attempted = testsOf("workloads/sdk/classes/host/steps/attempts.test.ts");
 const RAW_KEYS = testsOf("workloads/sdk/classes/host/nested/keys.test.ts")(
   "a key of call format 2 depends on the caller's class and object, and not on order",
 );
@@ -142,5 +143,29 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     find: "holdRequests(awaitSync);",
     replace: "void 0;",
     killers: [story("crash-in-a-pipeline")],
+  },
+  {
+    id: "undone-step-retried",
+    breaks: "With finalErrors, a step runs again after its refund.",
+    file: "workloads/sdk/classes/host/steps/failures.ts",
+    find: "this.#journal.hasFinalErrors || ",
+    replace: "",
+    killers: [
+      attempted(
+        "a failure with finalErrors and without a hold of a step is final if the catch has undone it and rethrows",
+      ),
+    ],
+  },
+  {
+    id: "final-errors-not-stored",
+    breaks: "A deploy takes finalErrors from a running call.",
+    file: "workloads/sdk/classes/host/steps/journal.ts",
+    find: "||= record.finalErrors === true",
+    replace: "||= false",
+    killers: [
+      attempted(
+        "a failure with finalErrors and without a hold is final in a call that has begun before a deploy removed the option",
+      ),
+    ],
   },
 ];

@@ -117,6 +117,8 @@ export interface Job {
   readonly pipeline?: Pipeline | undefined;
   /** Present if the call can be withdrawn while it waits for the runner's window. */
   readonly ticket?: Ticket | undefined;
+  /** See `FunctionCall.avoids`. */
+  readonly avoids?: FunctionCall["avoids"];
   /** Is told the revision of the pod that has run the call, before the call ends. */
   readonly onRevision?: (revision: string) => void;
 }
@@ -219,6 +221,7 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
       route: fn,
       lane: laneOf(job, principal),
       ticket: job.ticket,
+      avoids: job.avoids,
       // A stored call is not given up, but attempted again.
       onShed: () => isBackground(job) || host.onShed?.(spec.collection, fn.name),
       subject: fn.external

@@ -25,9 +25,9 @@ export function functionFailure(end: CallEnd, isGateway = false): GrpcFailure {
   const named = code === status.UNAVAILABLE ? "FUNCTION_UNAVAILABLE" : statusName(code);
   const reason = sent ?? (isOwn ? "FUNCTION_STATUS" : named);
   const received = receivedDetails(end, reason);
-  const { needsRollout, isStateAway, lacksPrincipal, conflict, crash } = received;
+  const { needsRollout, hasOtherOwner, isStateAway, lacksPrincipal, conflict, crash } = received;
   const details = isGateway
     ? received
-    : { needsRollout, isStateAway, lacksPrincipal, conflict, crash };
+    : { needsRollout, hasOtherOwner, isStateAway, lacksPrincipal, conflict, crash };
   return new GrpcFailure(code, reason, message, { details });
 }

@@ -1,7 +1,7 @@
 // Chooses among the connections of one URL. Calls that share a connection share its writes, but
 // only further connections reach further pods. A runner names its process in each response, so the
 // oldest connection to each process takes all its calls, and the others stand by.
-import { PROCESS_HEADER } from "#api/workload/oaas/programs/function.ts";
+import { PROCESS_HEADER, REVISION_HEADER } from "#api/workload/oaas/programs/function.ts";
 import { fieldOf } from "#workloads/core/net/http2/index.ts";
 
 import type { ClientConnection } from "../grpc/index.ts";
@@ -36,6 +36,16 @@ export function leastBusy(places: readonly Place[]): ClientConnection | undefine
     least = load;
   }
   return best;
+}
+
+/** The oldest connection that is not known to lead to one of these revisions. */
+export function avoiding(
+  places: readonly Place[],
+  revisions: ReadonlySet<string>,
+): ClientConnection | undefined {
+  return places
+    .map(({ connection }) => connection)
+    .find(({ lastHead }) => !revisions.has(fieldOf(lastHead, REVISION_HEADER) ?? ""));
 }
 
 /** Must be called when places have been removed. */

@@ -24,7 +24,7 @@ import { functionFailure } from "./failure.ts";
 import { HttpCalls } from "./http-calls.ts";
 import { Line, WAITING_SHARE } from "./line.ts";
 import { Liveness, PING_MS } from "./liveness.ts";
-import { leastBusy, markSpares, type Place } from "./places.ts";
+import { avoiding, leastBusy, markSpares, type Place } from "./places.ts";
 import { Suspects, type WatchedCall } from "./suspects.ts";
 import { FunctionUse } from "./use.ts";
 import { WaitingRoom } from "./waiting-room.ts";
@@ -59,6 +59,8 @@ export interface FunctionCall extends WindowRequest {
   readonly route?: { readonly timeoutMs: number; readonly wakeTimeoutMs: number };
   /** Given if the call runs a function. It is then refused while it is marked for a crash. */
   readonly subject?: CallSubject | undefined;
+  /** Revisions that have refused the call. It takes a connection to another one, or a new one. */
+  readonly avoids?: ReadonlySet<string> | undefined;
 }
 
 /**
@@ -361,7 +363,7 @@ export class FunctionPool {
     const endsAtMs = startedAtMs + call.timeoutMs;
     let cancel = (): void => undefined;
     let mayRetry = true;
-    const send = (connection = this.#pick(upstream), sinceMs = startedAtMs): void => {
+    const send = (connection = this.#pick(upstream, call.avoids), sinceMs = startedAtMs): void => {
       if (isMethod) upstream.liveness.watch(connection);
       let hasMoved = false;
       const move = (): void => {
@@ -458,10 +460,17 @@ export class FunctionPool {
   /**
    * Picks the least busy connection. If all are busy and the limit allows it, opens another one.
    */
-  #pick(upstream: Upstream): ClientConnection {
+  #pick(upstream: Upstream, avoids?: FunctionCall["avoids"]): ClientConnection {
     const nowMs = performance.now();
     upstream.usedAtMs = nowMs;
     takeTurn(upstream, nowMs);
+    if (avoids !== undefined) {
+      retire(upstream, nowMs);
+      const other = avoiding(upstream.places, avoids);
+      if (other !== undefined) return other;
+      if (upstream.places.length < upstream.limits.connectionsMax)
+        return this.#add(upstream, nowMs);
+    }
     // Looking at dozens of spares would cost more than the rest of the call.
     if (upstream.places.some((place) => !place.isSpare && isOver(place, nowMs))) {
       retire(upstream, nowMs);
@@ -480,6 +489,10 @@ export class FunctionPool {
     const isEnough = places.length >= (callMs < FAST_CALL_MS ? FAST_CONNECTIONS_MAX : inflight);
     const isNeeded = chosen === "new" || (best?.inflight !== 0 && !isEnough);
     if (best !== undefined && !(isNeeded && places.length < limits.connectionsMax)) return best;
+    return this.#add(upstream, nowMs);
+  }
+
+  #add(upstream: Upstream, nowMs: number): ClientConnection {
     const connection = this.#connect(upstream);
     // Retirement is spread over a third of the maximum age, so that connections do not all close at
     // once.

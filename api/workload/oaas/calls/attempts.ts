@@ -59,6 +59,8 @@ export interface AttemptTerms {
    * An operator has accepted code that differs from the records. The runner records its choices.
    */
   readonly acceptsCode?: boolean | undefined;
+  /** During a rollout, its revisions. A durable call stays on the one that has begun it. */
+  readonly serving?: readonly string[] | undefined;
   /** The attempt only replays the records, and starts no task. No header carries this. */
   readonly isCheck?: boolean | undefined;
 }
@@ -74,13 +76,14 @@ export function renderAttemptTerms(terms: AttemptTerms): string {
   const noted = notes === undefined ? "" : NOTE_FLAGS[notes];
   const text = `${flags}${accepts}${canonical}${noted}:${Math.ceil(methodMs)}`;
   const whole = workflow === undefined ? text : `${text}:${renderWorkflowTerms(workflow)}`;
-  return `${whole} ${terms.seed ?? ""} ${terms.rawId ?? ""}`.trimEnd();
+  const serving = terms.serving?.join() ?? "";
+  return `${whole} ${terms.seed ?? ""} ${terms.rawId ?? ""} ${serving}`.trimEnd();
 }
 
 /** Reads {@link TERMS_HEADER}; undefined if absent or malformed. Ignores unknown flags. */
 export function parseAttemptTerms(text: string | undefined): AttemptTerms | undefined {
-  const [, flags, ms, rest, seed, rawId] =
-    /^([a-z]*):(\d{1,10})\b(?::(\S+))?(?: (\S+)?(?: (\S+))?)?/.exec(text ?? "") ?? [];
+  const [, flags, ms, rest, seed, rawId, serving] =
+    /^([a-z]*):(\d{1,10})\b(?::(\S+))?(?: (\S+)?(?: (\S+)?(?: (\S+))?)?)?/.exec(text ?? "") ?? [];
   if (flags === undefined) return undefined;
   const methodMs = Number(ms) === 0 ? undefined : Number(ms);
   return {
@@ -89,6 +92,7 @@ export function parseAttemptTerms(text: string | undefined): AttemptTerms | unde
     hasCanonicalKeys: flags.includes("c") || undefined,
     seed,
     rawId,
+    serving: serving?.split(","),
     isNested: flags.includes("n"),
     acceptsCode: flags.includes("a") || undefined,
     notes: (["some", "none"] as const).find((one) => flags.includes(NOTE_FLAGS[one])),

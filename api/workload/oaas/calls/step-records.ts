@@ -28,7 +28,7 @@ const KINDS = [
  * - tried: a failed attempt of a step that has attempts left.
  * - retried: withdraws a "handled" record of a call that does not hold its object. With `skips`,
  *   it withdraws a task that the code no longer has.
- * - kept: a nested call or a write has followed a "handled" nested call, which therefore stays.
+ * - kept: a possible compensation has followed a "handled" failure, which therefore stays.
  * - yielded: no step; the JSON lists what the call had done when it gave way in a cycle.
  * - read: no step; the JSON is a value that every attempt must see, such as one that the method
  *   has read from another object.
@@ -71,6 +71,10 @@ export interface StepFacts {
   readonly argument?: string | undefined;
   /** The revision of the code that has written the record. */
   readonly revision?: string | undefined;
+  /** The hash of that code alone. A revision also covers the pod's settings and the platform. */
+  readonly codeHash?: string | undefined;
+  /** The call has the option `durable.finalErrors`. */
+  readonly finalErrors?: true | undefined;
   /**
    * For a start: the name that the record of its result gets, without which the task is open. For a
    * failure: the name of its task.
@@ -91,9 +95,21 @@ export interface StepRecord extends StepFacts {
   readonly json: string;
 }
 
+/** A version of a class, as a record or a runner states it. Either part can be unknown. */
+export type CodeVersion = Pick<StepFacts, "revision" | "codeHash">;
+
+/**
+ * The stored `revision`: both parts with a space between them. They are one text because the data
+ * pods of every release copy that text into the mark of a wait.
+ */
+export function renderCodeVersion({ revision = "", codeHash = "" }: CodeVersion): string {
+  return `${revision} ${codeHash}`.trimEnd();
+}
+
 /** The stored form of a record. */
-export function encodeStepRecord({ kind, note, json, ...facts }: StepRecord): Uint8Array {
-  const about = JSON.stringify(facts);
+export function encodeStepRecord(record: StepRecord): Uint8Array {
+  const { kind, note, json, codeHash: _, ...facts } = record;
+  const about = JSON.stringify({ ...facts, revision: renderCodeVersion(record) || undefined });
   return utf8Encode(`${kind}\n${note}\n${json}${about === "{}" ? "" : `\n${about}`}`);
 }
 
@@ -103,6 +119,7 @@ export function parseStepRecord(bytes: Uint8Array): StepRecord | undefined {
   const kind = KINDS.find((one) => one === head);
   if (kind === undefined || json === undefined) return undefined;
   const facts = parseFields(about) ?? {};
+  const [revision, codeHash] = (textOf(facts["revision"]) ?? "").split(" ");
   return {
     kind,
     note,
@@ -120,7 +137,9 @@ export function parseStepRecord(bytes: Uint8Array): StepRecord | undefined {
     parent: textOf(facts["parent"]),
     role: ROLES.find((one) => one === facts["role"]),
     argument: textOf(facts["argument"]),
-    revision: textOf(facts["revision"]),
+    revision: revision || undefined,
+    codeHash,
+    finalErrors: facts["finalErrors"] === true || undefined,
     of: textOf(facts["of"]),
     key: textOf(facts["key"]),
     skips: textOf(facts["skips"]),

@@ -42,7 +42,7 @@ export interface WaitStart extends WaitName, Deadline {
 /** The waits of a workflow of call format 3, which may have several at once. */
 export interface OpenWaits {
   readonly starts: readonly WaitStart[];
-  /** The revision of the code that has begun them; empty if it is unknown. */
+  /** The code that has begun them, from `renderCodeVersion`; empty if it is unknown. */
   readonly revision: string;
   /** The number of notices that the attempt has seen. */
   readonly notices: number;

@@ -58,6 +58,7 @@ export function endAcceptance({ invocations, id }: Place): void {
   accepted.get(invocations)?.delete(id);
 }
 
-function revisionOf({ collection }: Pick<Place, "collection">, fn: string): string {
+/** The `codeRevision` of a method in the newest generation; empty if it has none. */
+export function revisionOf({ collection }: Pick<Place, "collection">, fn: string): string {
   return collection.functions.find(fn)?.codeRevision ?? "";
 }

@@ -33,7 +33,7 @@ import { callIdOf } from "../call-ids.ts";
 import { callFunction, type CallFate, type Job } from "../function-call.ts";
 import { durableOwner } from "../sends/call-origin.ts";
 import { isLockConflict } from "../turns/chain.ts";
-import { endAcceptance, isCodeAccepted } from "./accepted-code.ts";
+import { endAcceptance, isCodeAccepted, revisionOf } from "./accepted-code.ts";
 import { isExhausted, planNextAttempt, type Blame } from "./attempt-plan.ts";
 import { cancelled } from "./cancel.ts";
 import { failureText, LOGGED_MAX } from "./dead-call.ts";
@@ -43,6 +43,7 @@ import { letterReasonOf, pendingReasonOf } from "./letter-rules.ts";
 import { stillRunning } from "./method-answers.ts";
 import type { BegunAttempt } from "./ordinary-attempt.ts";
 import { attemptJob, effectsOf, endCommand, finishing, openStage } from "./ordinary-attempt.ts";
+import { OwnerSearch } from "./owner-search.ts";
 import { splitReport, withInvocationId } from "./results.ts";
 import { pendingAttemptsOf } from "./shown-attempts.ts";
 import type { RunningAttempt, Stage } from "./stages.ts";
@@ -84,6 +85,7 @@ export class DurableAttempt implements RunningAttempt {
   readonly polls = new Set<() => void>();
   readonly #begun: BegunAttempt;
   readonly #durable: DurableOrigin;
+  readonly #search = new OwnerSearch();
   /** Callbacks that wait for the end of a cancellation; undefined until `cancel` is called. */
   #cancellers: (() => void)[] | undefined;
   /** `start` sets these when it calls the function. A workflow has no stage, but is registered. */
@@ -113,7 +115,7 @@ export class DurableAttempt implements RunningAttempt {
   }
 
   start(): void {
-    const { host, call, stored, run } = this.#begun;
+    const { host, call, stored } = this.#begun;
     const { refusal, fn } = call;
     if (stored.lastError !== undefined && isExhausted(stored, fn.attempts)) {
       const { why, report } = stored.lastError;
@@ -129,9 +131,21 @@ export class DurableAttempt implements RunningAttempt {
       this.#mayHaveEffects = true;
       this.#stage = openStage(this.#begun, this);
       if (this.secret !== undefined) this.#unregister = host.stages.openWorkflow(call, this);
-      const onEnd = (answer: Result, fate: CallFate): void => this.#onEnd(answer, fate);
-      this.#abort = callFunction(host, this.#job(), run.guard(onEnd));
+      this.#call();
     }
+  }
+
+  /** Calls the function, and again for as long as it reaches other code than the call's own. */
+  #call(): void {
+    const { host, run } = this.#begun;
+    const onEnd = (answer: Result, fate: CallFate): void => {
+      const pauseMs = this.isCancelled ? undefined : this.#search.pauseAfter(answer, this.#ranOn);
+      if (pauseMs === undefined) return this.#onEnd(answer, fate);
+      const again = run.guard(() => this.#call());
+      const timer = setTimeout(again, pauseMs);
+      this.#abort = () => clearTimeout(timer);
+    };
+    this.#abort = callFunction(host, this.#job(), run.guard(onEnd));
   }
 
   cancel(done: () => void): void {
@@ -166,8 +180,10 @@ export class DurableAttempt implements RunningAttempt {
     const workflow =
       secret === undefined ? undefined : workflowTermsOf(stored, secret, memberClock.nowMs());
     const acceptsCode = isCodeAccepted(call, stored.fn);
+    const serving = this.#search.begin(revisionOf(call, stored.fn));
     return {
-      ...attemptJob(begun, this.#stage, { methodMs, workflow, acceptsCode }),
+      ...attemptJob(begun, this.#stage, { methodMs, workflow, acceptsCode, serving }),
+      avoids: this.#search.avoids,
       durable: { acceptedAtMs, attempt: this.number },
       onRevision: (revision) => (this.#ranOn = revision),
     };

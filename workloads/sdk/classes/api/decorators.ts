@@ -69,6 +69,12 @@ export interface DurableOptions {
   readonly hold?: boolean;
   /** A call becomes a dead letter when this many attempts have failed. Default: no limit. */
   readonly attempts?: number;
+  /**
+   * A failure is final once another step, call or write has followed it, so no retry runs a step
+   * that a `catch` has undone. A call keeps this option from its first recorded step, whatever is
+   * deployed later. A call that holds its object always has this rule. Default false.
+   */
+  readonly finalErrors?: boolean;
 }
 
 /** The mark that a decorator leaves on a member of a class. */
@@ -155,10 +161,14 @@ function problemOf(options: MethodOptions): string | undefined {
   return "input must be a Standard Schema, such as z.object({ ... }) of Zod";
 }
 
-function durableProblemOf({ hold, attempts = 1, ...rest }: DurableOptions): string | undefined {
+function durableProblemOf(options: DurableOptions): string | undefined {
+  const { hold = false, finalErrors = false, attempts = 1, ...rest } = options;
   const [unknown] = Object.keys(rest);
-  if (unknown !== undefined) return `durable has no option ${unknown}: use hold or attempts`;
-  if (hold !== undefined && typeof hold !== "boolean") return "durable.hold must be true or false";
+  if (unknown !== undefined) {
+    return `durable has no option ${unknown}: use hold, attempts or finalErrors`;
+  }
+  if (typeof hold !== "boolean") return "durable.hold must be true or false";
+  if (typeof finalErrors !== "boolean") return "durable.finalErrors must be true or false";
   if (Number.isInteger(attempts) && attempts >= 1 && attempts <= ATTEMPTS_MAX) return undefined;
   return `durable.attempts must be a whole number from 1 to ${ATTEMPTS_MAX}`;
 }
@@ -183,11 +193,13 @@ export function descriptorOf(name: string, options: MethodOptions): CodeMethod {
   const { stateless = false, readonly = false, workflow, http, access = "Public" } = options;
   const timeoutMs = timeoutOf(options);
   const durable = durableOf(options);
+  // The runner applies `finalErrors` by itself.
+  const { finalErrors: _, ...routed } = durable ?? {};
   return {
     name,
     stateless,
     readonly,
-    ...(durable === undefined ? {} : { durable: true, ...durable }),
+    ...(durable === undefined ? {} : { durable: true, ...routed }),
     ...(timeoutMs === undefined ? {} : { timeoutMs }),
     ...(workflow === true ? { workflow } : {}),
     ...(options.interruptible === true ? { interruptible: true } : {}),

@@ -6,7 +6,7 @@ import type { WorkflowTerms } from "#api/workload/oaas/calls/workflows.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
-import { FunctionError, isLockConflict, notNow } from "../../errors.ts";
+import { FunctionError, isLockConflict, notNow, ownedBy } from "../../errors.ts";
 import type { ObjectRef } from "../api/object-ref.ts";
 import type { Step, StepContext } from "../api/step.ts";
 import { isOaaSError } from "../errors.ts";
@@ -18,6 +18,7 @@ import { authorsKeys } from "./nested/keys.ts";
 import { NestedCalls } from "./nested/nested-calls.ts";
 import { Halt, Run, shielded } from "./run.ts";
 import type { Scope, StepBody } from "./steps/bodies.ts";
+import { otherOwnerOf } from "./steps/code-versions.ts";
 import { refusingStep } from "./steps/options.ts";
 import { Steps } from "./steps/steps.ts";
 import { readYield, recordYield } from "./steps/yields.ts";
@@ -121,6 +122,9 @@ export class Attempt {
 
   async #loadSteps(): Promise<Steps> {
     this.#steps = await Steps.open(this.#what, this.run, this.#nested);
+    const serving = this.#what.call.terms?.serving;
+    const owner = serving && otherOwnerOf(this.#steps.journal, serving);
+    if (owner !== undefined) throw ownedBy(owner);
     this.#steps.onStepFailed = (name) => this.#emitter?.withdraw(stepSource(name));
     return this.#steps;
   }

@@ -83,6 +83,11 @@ it("answers a violation with JSON that has the first 20 issues", async () => {
 
 it.each<[MethodOptions, string]>([
   [{ durable: true, readonly: true }, "method run: durable cannot be combined with readonly"],
+  [
+    { durable: { finalErrors: "yes" as never } },
+    "method run: durable.finalErrors must be true or false",
+  ],
+  [{ durable: { final: true } as never }, "has no option final: use hold, attempts or finalErrors"],
   [{ durable: true, stateless: true }, "method run: durable cannot be combined with stateless"],
   [{ input: { type: "object" } as never }, "method run: input must be a Standard Schema"],
 ])("a class with the options %j does not load", (options, message) => {

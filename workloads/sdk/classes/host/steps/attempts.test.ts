@@ -263,6 +263,55 @@ describe("a failure", () => {
     expect((await job.attempt()).result).toBe("done");
   });
 
+  describe("with finalErrors and without a hold", () => {
+    function open(body: (tools: Tools) => unknown) {
+      const options = { finalErrors: true };
+      const job = new ScriptedCall({ durable: options }, body);
+      job.terms = { holds: false, hasScopedKeys: true };
+      return { job, options };
+    }
+
+    it.each([
+      ["a step", "rethrows", true],
+      ["a step", "throws another error", false],
+      ["a call", "rethrows", true],
+    ])("of %s is final if the catch has undone it and %s", async (task, end, isFatal) => {
+      const [ship, refund] = [flaky(), jest.fn()];
+      const { job } = open(({ step, call }) =>
+        (task === "a step" ? step("ship", ship) : call("credit")).catch(async (error: unknown) => {
+          await step("refund", refund);
+          throw end === "rethrows" ? error : new Error("no mail");
+        }),
+      );
+      const credit = failCredit(job);
+      const failed = { report: { isFatal, forget: [] }, error: expect.any(Error) };
+      expect([await job.attempt(), await job.attempt()]).toMatchObject([failed, failed]);
+      const tries = ship.mock.calls.length + credit.mock.calls.length;
+      expect([tries, refund.mock.calls.length]).toEqual([1, 1]);
+    });
+
+    it("is retried if no other task has followed it", async () => {
+      const ship = flaky();
+      const { job } = open(({ step }) => step("ship", ship));
+      expect((await job.attempt()).report?.isFatal).toBe(false);
+      expect((await job.attempt()).result).toBe("done");
+    });
+
+    it("is final in a call that has begun before a deploy removed the option", async () => {
+      const [pack, ship] = [flaky(), flaky()];
+      const { job, options } = open(async ({ step }) => {
+        await step("charge", () => 1);
+        await step("pack", pack);
+        return await step("ship", ship).finally(() => step("refund", () => 1));
+      });
+      await job.attempt();
+      options.finalErrors = false;
+      const attempts = [await job.attempt(), await job.attempt()];
+      expect(attempts.map(({ report }) => report?.isFatal)).toEqual([true, true]);
+      expect(ship).toHaveBeenCalledTimes(1);
+    });
+  });
+
   it("that was compensated inside a step is replayed after a crash, without a hold", async () => {
     const job = durable(({ step, call }) =>
       step("transfer", () =>

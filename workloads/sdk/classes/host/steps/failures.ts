@@ -41,8 +41,8 @@ export interface StepFailure {
    */
   isFollowed?: true;
   /**
-   * Set on the failure of a nested call when a later task changes another object, and so may be a
-   * refund.
+   * Set when a later task may be a refund. With `finalErrors` that is any other task. Otherwise it
+   * is a call or write after the failure of a nested call.
    */
   isCompensated?: true;
   /** The write of the failure's "kept" record. Set when that write begins. */
@@ -127,7 +127,8 @@ export class Failures {
     for (const failure of this.#thrown) {
       failure.isFollowed = true;
       const { callee, slot: failed } = failure.task;
-      if (callee !== undefined && !isStep && failed !== slot) failure.isCompensated = true;
+      const mayRefund = this.#journal.hasFinalErrors || (callee !== undefined && !isStep);
+      if (mayRefund && failed !== slot) failure.isCompensated = true;
     }
   }
 
@@ -178,8 +179,8 @@ export class Failures {
    * useless, because the error is a recorded failure or a permanent refusal.
    *
    * If the call does not hold its object, the record of that failure is withdrawn, so that the task
-   * runs again. For an error of the method itself, the last failure is withdrawn. The failure of a
-   * nested call stays if another nested call or a write has followed it.
+   * runs again. For an error of the method itself, the last failure is withdrawn. A failure that
+   * `isCompensated` stays.
    */
   async escape(error: unknown, holds: boolean): Promise<boolean> {
     const chain = causeChainOf(error);

@@ -19,6 +19,7 @@ import {
 import { needsRollout } from "../../../errors.ts";
 import type { LaterCall } from "../../../object-client.ts";
 import type { Invocation } from "../../../serve.ts";
+import type { DurableOptions } from "../../api/decorators.ts";
 import type { StoredRecord } from "../../api/world.ts";
 import { overLimit } from "../limits.ts";
 import { Halt, shielded, type Run } from "../run.ts";
@@ -46,6 +47,10 @@ export class Journal {
   readonly hasSeed: boolean;
   /** The revision of the running code; undefined if it is unknown. */
   readonly revision: string | undefined;
+  /** The hash of the running code; undefined if it is unknown. */
+  readonly codeHash: string | undefined;
+  /** Whether the running method or an earlier one has given the call `durable.finalErrors`. */
+  readonly hasFinalErrors: boolean;
   readonly #run: Run;
   readonly #store: StoreRecord;
   readonly #limits: JournalLimits;
@@ -72,10 +77,13 @@ export class Journal {
     run: Run,
     stored: ReadonlyMap<string, Uint8Array>,
     store: StoreRecord,
-    { terms, revision }: Pick<Invocation, "terms" | "revision">,
+    { terms, revision, codeHash }: Pick<Invocation, "terms" | "revision" | "codeHash">,
+    { finalErrors = false }: DurableOptions = {},
   ) {
     this.hasSeed = terms?.seed !== undefined;
     this.revision = revision;
+    this.codeHash = codeHash;
+    this.hasFinalErrors = finalErrors;
     this.#run = run;
     this.#store = store;
     // Scoped keys and the higher limits both come with call format 2.
@@ -84,6 +92,7 @@ export class Journal {
       const record = parseStepRecord(bytes);
       if (record === undefined) throw needsRollout(`the record of step "${name}" is unreadable`);
       this.#records.set(name, record);
+      this.hasFinalErrors ||= record.finalErrors === true;
       if (name.startsWith(MARK_PREFIX)) continue;
       this.#count += 1;
       this.#bytes += Buffer.byteLength(name) + bytes.length;
@@ -238,7 +247,9 @@ export class Journal {
   #admit(name: string, label: string, record: StepRecord): StoredRecord {
     if (this.#run.signal.aborted) throw new Halt();
     if (isResult(record)) this.#countResult(name, label, record);
-    const result = this.#encode(name, label, { ...record, revision: this.revision });
+    const { revision, codeHash } = this;
+    const finalErrors = this.hasFinalErrors || undefined;
+    const result = this.#encode(name, label, { ...record, revision, codeHash, finalErrors });
     this.#count += 1;
     this.#bytes += Buffer.byteLength(name) + result.length;
     return { name, result };

@@ -6,6 +6,7 @@ import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { keyNamespaceOf } from "../../../call-context.ts";
 import { isLockConflict, needsRollout } from "../../../errors.ts";
+import { durableOf } from "../../api/decorators.ts";
 import type { StepOptions } from "../../api/step.ts";
 import { FailedCall, isOaaSError } from "../../errors.ts";
 import { decodeValue } from "../../state/revive.ts";
@@ -98,7 +99,7 @@ export class Steps {
       const { isCancelled } = await world.recordStep(ref, id, name, bytes, run.signal, ...more);
       if (isCancelled) this.#bodies.cancel();
     };
-    this.journal = new Journal(run, records, store, what.call);
+    this.journal = new Journal(run, records, store, what.call, durableOf(what.options));
     this.#calls = new CallRecords(what, this.journal);
     const isBusy = (held: readonly Task[]): boolean =>
       this.#delivery.isBusy || !this.#runningBeside(held).every(isWait);

@@ -17,6 +17,7 @@ import { messageOf } from "../error-codec.ts";
 import type { Correction, MethodCall } from "../method-call.ts";
 import { Halt, type Run } from "../run.ts";
 import type { CallRecords } from "../steps/call-records.ts";
+import { isSameCode } from "../steps/code-versions.ts";
 import { History, isTwin, NEVER, titleOf, type PastTask } from "../steps/history.ts";
 import type { Journal } from "../steps/journal.ts";
 import { RESERVED_PREFIX } from "../steps/options.ts";
@@ -261,9 +262,8 @@ export class Replay {
 
   /** Whether this very code has written all that is missing. */
   get #isUnchanged(): boolean {
-    const { revision } = this.#parts.journal;
-    if (revision === undefined || !this.isBehind) return false;
-    return this.#missing.every(({ record }) => record.revision === revision);
+    const { journal } = this.#parts;
+    return this.isBehind && this.#missing.every(({ record }) => isSameCode(record, journal));
   }
 
   get #added(): readonly Held[] {

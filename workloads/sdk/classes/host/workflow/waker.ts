@@ -9,6 +9,7 @@ import { AsyncResource } from "node:async_hooks";
 import { clearTimeout, setTimeout } from "node:timers";
 import { setImmediate } from "node:timers/promises";
 
+import { renderCodeVersion } from "#api/workload/oaas/calls/step-records.ts";
 import type { Suspension } from "#api/workload/oaas/calls/workflows.ts";
 
 import { Halt, type Run } from "../run.ts";
@@ -71,7 +72,7 @@ export class Waker {
 
   get suspension(): Suspension {
     const { inbox, steps, mustAsk: hasAsked } = this.#parts;
-    const { revision = "" } = steps.journal;
+    const revision = renderCodeVersion(steps.journal);
     return suspensionOf([...this.#rests.keys()], inbox, { hasAsked, revision });
   }
 
