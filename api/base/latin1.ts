@@ -50,7 +50,9 @@ const RECENT = /* @__PURE__ */ new RecentTexts();
 
 /** The bytes from `start` to `end`, which must be within `bytes`, as ISO 8859-1. */
 export function latin1Text(bytes: Uint8Array, start = 0, end = bytes.byteLength): string {
-  return end - start < SLOT_BYTES ? RECENT.get(bytes, start, end) : newLatin1Text(bytes, start, end);
+  return end - start < SLOT_BYTES
+    ? RECENT.get(bytes, start, end)
+    : newLatin1Text(bytes, start, end);
 }
 
 /** Like {@link latin1Text}, for a text that is unlikely to come again. */

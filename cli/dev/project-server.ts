@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import { errorReasons, printableLines, type Logger } from "#api/base/index.ts";
 import { endProcess } from "#api/node/exit.ts";
-import { disablePretenuring } from "#workloads/platform/functions/index.ts";
+import { tuneEngineForCalls } from "#workloads/platform/functions/index.ts";
 import type { ShutdownStep } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 
@@ -60,7 +60,7 @@ export async function openServer(project: Project, options: ServerOptions): Prom
   const { packageName, folder } = project;
   const { state, isReloading, log } = options;
   const tell = (line: string): void => options.tell(printableLines(line));
-  disablePretenuring();
+  tuneEngineForCalls();
   await mkdir(state, { recursive: true });
   const flush = await startTracing(process.env, "oaas-dev", log);
   const loading = new Loading();

@@ -12,7 +12,7 @@ import {
   parseGatewayEnv,
 } from "#api/workload/oaas/programs/gateway.ts";
 import { parseRelayEnv, type RelayConfig } from "#api/workload/oaas/programs/relay.ts";
-import { disablePretenuring } from "#workloads/platform/functions/index.ts";
+import { tuneEngineForCalls } from "#workloads/platform/functions/index.ts";
 import { batchedWrite, createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
@@ -30,7 +30,7 @@ const SHUTDOWN_MS = 305_000;
 /** The drain and its last bytes; less than the 30 seconds that remain after the preStop hook. */
 const RELAY_SHUTDOWN_MS = DRAIN_MS_MAX + 7_000;
 
-disablePretenuring();
+tuneEngineForCalls();
 
 const command = new Command("gateway")
   .description("REST and gRPC entry to OaaS objects and functions, on one port")

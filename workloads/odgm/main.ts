@@ -4,7 +4,7 @@
 import { errorMessage, errorReasons, VERSION } from "#api/base/index.ts";
 import { endProcess, endWhenIdle } from "#api/node/exit.ts";
 import { BACKUP_REFUSED_CODE, renderReport } from "#api/workload/oaas/programs/backup.ts";
-import { disablePretenuring } from "#workloads/platform/functions/index.ts";
+import { tuneEngineForCalls } from "#workloads/platform/functions/index.ts";
 import { createLogger, exitOnSignal, silentLogger } from "#workloads/platform/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 
@@ -53,7 +53,7 @@ if (commandLine.kind === "exit") {
 } else {
   const { config } = commandLine;
   memberClock.guard();
-  disablePretenuring();
+  tuneEngineForCalls();
   const log = createLogger({
     service: config.serviceName,
     level: config.logLevel,

@@ -41,3 +41,24 @@ it("a write reads once what it replaces, and what it has set is what the next on
   for (const name of batch) state.set(key(name), new Uint8Array(20));
   expect(reads).toEqual([1, 2, ...batch]);
 });
+
+it("an empty range is scanned again only after a write into it", () => {
+  let scans = 0;
+  const state = new GroupState({
+    number: SHARD,
+    store: { get: () => undefined, scan: () => ((scans += 1), []) },
+    committer: { openBatch: 1, add: NOTHING, writeBehind: NOTHING, whenDurable: NOTHING },
+    hasher: (data) => BigInt(data.byteLength),
+    seal: undefined,
+    isVoid: false,
+  });
+  const namesIn = (start: number, end: number) =>
+    Array.from(state.scan({ start: key(start), end: key(end) }), (item) => item.key.at(-1));
+  state.begin(2);
+  expect(namesIn(2, 4)).toEqual([]);
+  for (const name of [1, 4]) state.set(key(name), new Uint8Array(1));
+  expect([namesIn(2, 4), scans]).toEqual([[], 1]);
+  expect([namesIn(1, 4), namesIn(2, 5)]).toEqual([[1], [4]]);
+  state.set(key(2), new Uint8Array(1));
+  expect(namesIn(2, 4)).toEqual([2]);
+});

@@ -7,6 +7,6 @@ export { FUNCTION_POOL_LIMITS, FunctionPool } from "./pool.ts";
 export type { FunctionCall, FunctionDone, FunctionPoolLimits } from "./pool.ts";
 export { lacksCapacity, refusedRunOf, runOf } from "./run-outcome.ts";
 export type { RunEnding } from "./run-outcome.ts";
-export { disablePretenuring } from "./young-heap.ts";
+export { tuneEngineForCalls } from "./engine-flags.ts";
 export { STORED_LANE } from "./window-queue.ts";
 export type { Ticket } from "./window.ts";

@@ -2,7 +2,7 @@
 // of ranges in the generation assigns slots to partitions. Hash version 1 is XXH3-64 with seed 0
 // over the id's bytes, modulo 4096. The version is recorded, so that another one can be added later
 // without moving data.
-import { utf8Encode, type Hasher } from "#api/base/index.ts";
+import { putAscii, shortLivedBytes, utf8Encode, type Hasher } from "#api/base/index.ts";
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 
 const { count: SLOTS } = ODGM_SLOTS;
@@ -16,7 +16,9 @@ export interface SlotRange {
 
 /** The slot of a (lower-cased) object id, 0..4095. */
 export function slotOf(hasher: Hasher, id: string): number {
-  return Number(hasher(utf8Encode(id)) & BigInt(SLOTS - 1));
+  // A native hasher would have to move a small array of its own out of the heap first.
+  const bytes = shortLivedBytes(id.length);
+  return Number(hasher(putAscii(bytes, 0, id) ? bytes : utf8Encode(id)) & BigInt(SLOTS - 1));
 }
 
 /** Maps each slot to its partition. Build the table once per generation. */

@@ -83,7 +83,8 @@ export function joinedFieldOf(fields: FieldList, name: string): string | undefin
 export function trimmedFields(fields: FieldList): FieldList {
   for (let at = 1; at < fields.length; at += 2) {
     const value = fields[at] ?? "";
-    const isTrimmed = value === "" || !(isSpace(unitAt(value, 0)) || isSpace(unitAt(value, value.length - 1)));
+    const isTrimmed =
+      value === "" || !(isSpace(unitAt(value, 0)) || isSpace(unitAt(value, value.length - 1)));
     if (!isTrimmed) return allTrimmed(fields);
   }
   return fields;

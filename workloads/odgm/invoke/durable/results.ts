@@ -4,18 +4,14 @@ import { fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { InvocationState, InvocationStatusSchema } from "#api/gen/oaas-invocation_pb.ts";
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
-import {
-  InvocationResponseSchema,
-  ObjectInvocationRequestSchema,
-  ResponseStatus,
-} from "#api/gen/oprc-invoke_pb.ts";
+import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { REPORT_HEADER } from "#api/workload/oaas/calls/attempts.ts";
 import { ANNOUNCES_END, STILL_RUNNING_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { detailsOfText } from "#api/workload/older-texts.ts";
 import type { Invocation, InvocationResult } from "#workloads/core/grid/invocations/index.ts";
 import { limitResultSize } from "#workloads/core/grid/invocations/index.ts";
 import { FUNCTION_HEADER, INVOCATION_STATE_HEADER } from "#workloads/core/net/rest/index.ts";
-import { encoded, WireWriter } from "#workloads/core/net/protobuf/index.ts";
+import { encoded, WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { xxh128Text } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure, status as GrpcStatus } from "#workloads/platform/index.ts";
 
@@ -23,6 +19,7 @@ import { refuse } from "../../base/errors.ts";
 
 /** The field number of `invocation_id` in oprc.InvocationResponse. */
 const INVOCATION_ID_FIELD = 4;
+const NO_PAYLOAD: Uint8Array = new Uint8Array(0);
 
 /**
  * Sets `invocation_id` in an encoded response without decoding it. Appending the field is enough,
@@ -151,8 +148,16 @@ function isSuccess(result: InvocationResult): boolean {
  * different request with the same id. The partition is left out: it changes when a slot moves.
  */
 export function invocationFingerprint(method: Method, request: Uint8Array): string {
-  // The request of a call on the class also decodes with this schema; it has no `objectId`.
-  const { clsId, fnId, objectId, payload } = fromBinary(ObjectInvocationRequestSchema, request);
-  const head = Buffer.from(JSON.stringify([method, clsId, fnId, objectId ?? null]));
-  return xxh128Text(Buffer.concat([head, payload]), "hex");
+  // The fields of oprc.ObjectInvocationRequest. A call on the class has no object id.
+  let [cls, fn, payload] = ["", "", NO_PAYLOAD];
+  let object: string | null = null;
+  const fields = new WireReader(request);
+  while (fields.next()) {
+    if (fields.number === 3) cls = fields.text();
+    else if (fields.number === 4) fn = fields.text();
+    else if (fields.number === 6) payload = fields.bytes();
+    else if (fields.number === 7) object = fields.text();
+  }
+  const head = Buffer.from(JSON.stringify([method, cls, fn, object]));
+  return xxh128Text(payload.byteLength === 0 ? head : Buffer.concat([head, payload]), "hex");
 }

@@ -1,5 +1,6 @@
 // Calls that come back to an object which one of their own callers has locked.
 import { EXCLUSIVE_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
+import { isNested } from "#workloads/core/grid/turns/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../../base/call.ts";
@@ -22,7 +23,7 @@ export function inheritedTurn(
   at: LocalPartition & { readonly object: string | undefined },
 ): Turn | undefined {
   const { collection, object = "" } = at;
-  const turn = turns.current(at);
+  const turn = isNested(call.headers) ? turns.current(at) : undefined;
   if (turn?.isOf(call.headers) === true) return turn;
   if (tokenOf(call, collection.name, object) === undefined) return undefined;
   const text = `the call of "${object}" that this one is part of has ended`;
