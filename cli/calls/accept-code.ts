@@ -2,6 +2,7 @@
 // must show that it was understood.
 import { printable } from "#api/base/index.ts";
 import type { CallDetail } from "#api/workload/oaas/calls/call-inspection.ts";
+import { encodeDecisions } from "#api/workload/oaas/calls/decisions.ts";
 
 import { Problem } from "../problem.ts";
 import { callsText } from "./bulk/change.ts";
@@ -25,8 +26,9 @@ export async function acceptCode(
   gateway: GatewayClient,
   name: ObjectName,
   call: NamedCall,
+  decisions: readonly string[],
 ): Promise<void> {
-  const path = `${pathOf(name, call)}/retry?accept_code=true`;
+  const path = `${pathOf(name, call)}/retry?${queryOf(decisions)}`;
   if ((await gateway.ask({ method: "POST", path, isRepeatable: false })) !== "") return;
   throw new Problem(`${call.id} was retried without accepting the code`, UPGRADE);
 }
@@ -39,11 +41,12 @@ export async function previewAcceptance(
   gateway: GatewayClient,
   name: ObjectName,
   calls: readonly NamedCall[],
+  decisions: readonly string[],
   examples: readonly NamedCall[] = [],
 ): Promise<readonly string[]> {
   const stride = Math.ceil(calls.length / PREVIEWS_MAX);
   const spread = [...examples, ...calls.filter((_, at) => at % stride === 0)];
-  const paths = new Set(spread.map((call) => `${pathOf(name, call)}?accept_code=true`));
+  const paths = new Set(spread.map((call) => `${pathOf(name, call)}?${queryOf(decisions)}`));
   const counts = new Map<string, number>();
   const shared = paths.values();
   const work = async (): Promise<void> => {
@@ -64,6 +67,12 @@ export async function previewAcceptance(
 function groupOf({ function: method, decision }: CallDetail): string {
   if (decision !== undefined) return `of ${method}: ${decision}`;
   throw new Problem("the pods of this class cannot accept code", UPGRADE);
+}
+
+/** Decisions come without `accept_code`, so that older pods do not make their own instead. */
+function queryOf(decisions: readonly string[]): string {
+  if (decisions.length === 0) return "accept_code=true";
+  return `decisions=${encodeURIComponent(encodeDecisions(decisions))}`;
 }
 
 function pathOf(name: ObjectName, { object, id }: NamedCall): string {

@@ -3,6 +3,7 @@ import { InvalidArgumentError, type Command } from "commander";
 
 import { errorMessage, printable } from "#api/base/index.ts";
 import { CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
+import { DECISION_KINDS, problemOfDecisions } from "#api/workload/oaas/calls/decisions.ts";
 
 import { Problem } from "../problem.ts";
 import { acceptCode, previewAcceptance } from "./accept-code.ts";
@@ -20,7 +21,8 @@ import { changeCall, getCall, getChild, routesOf, unlessGone } from "./stored-ca
 import type { TargetOptions } from "./target.ts";
 
 type Options = TargetOptions &
-  SelectorOptions & {
+  SelectorOptions &
+  Partial<Record<(typeof DECISION_KINDS)[number], readonly string[]>> & {
     readonly tree?: true;
     readonly acceptCode?: true;
     readonly dryRun?: true;
@@ -37,6 +39,11 @@ For a send it is the sender. Give either ids or selectors;`;
 const STATES = CALL_STATES.filter((state) => state !== "finished");
 const ACCEPT_HELP =
   "let durable calls go on with changed code; --dry-run shows its first decisions";
+const DECISION_FLAGS = [
+  ["--skip <task>", "accept the code, which no longer has this recorded task, such as pay#1"],
+  ["--run <task>", "accept the code, and run this task as a new one"],
+  ["--same <new=old>", "accept the code, and give a task the result of a recorded one"],
+] as const;
 const DEFAULT_STATES: Readonly<Record<CallAction, readonly string[]>> = {
   cancel: FAILED_STATES,
   retry: FAILED_STATES,
@@ -57,9 +64,10 @@ export function addChangeCommands(calls: Command): void {
       .addHelpText("after", `${HELP} --state is ${DEFAULT_STATES[action].join(",")} by default.`);
     if (action === "cancel")
       command.option("--tree", "also cancel the durable calls that they await, at any depth");
-    if (action === "retry") command.option("--accept-code", ACCEPT_HELP);
+    if (action === "retry") addAcceptance(command);
     withTarget(command).action(async (object: string, ids: readonly string[], options: Options) => {
-      if (options.acceptCode) return await retryAccepting(object, ids, options);
+      if (options.acceptCode || decisionsOf(options).length > 0)
+        return await retryAccepting(object, ids, options);
       const name = await nameOf(object);
       const selector = parseSelector(ids, options, action);
       await writing(options, async (gateway) => {
@@ -80,6 +88,20 @@ export function addChangeCommands(calls: Command): void {
     });
   }
   addResumeCommand(calls);
+}
+
+function addAcceptance(retry: Command): void {
+  const collect = (value: string, earlier: readonly string[] = []): string[] => [...earlier, value];
+  retry.option("--accept-code", ACCEPT_HELP);
+  for (const [flag, help] of DECISION_FLAGS) retry.option(flag, `${help}; repeatable`, collect);
+}
+
+/** Throws Problem. */
+function decisionsOf(options: Options): readonly string[] {
+  const all = DECISION_KINDS.flatMap((kind) => options[kind]?.map((one) => `${kind} ${one}`) ?? []);
+  const problem = problemOfDecisions(all);
+  if (problem === undefined) return all;
+  throw new Problem(problem, "copy --skip, --run or --same from the error of a parked call");
 }
 
 /** Returns undefined if the calls are named by ids. Throws Problem. */
@@ -163,18 +185,20 @@ async function retryAccepting(
 ): Promise<void> {
   const name = await nameOf(object);
   const { dryRun, ...selectors } = options;
+  const decisions = decisionsOf(options);
   const selector = parseSelector(ids, selectors, "retry");
   if (selector?.kind?.some((kind) => kind !== "durable") === true) {
     throw new Problem("--accept-code applies only to durable calls", "omit --kind");
   }
   await writing(options, async (gateway) => {
-    const accept = (call: { readonly id: string }) => acceptCode(gateway, name, call);
+    const accept = (call: { readonly id: string }) => acceptCode(gateway, name, call, decisions);
     const routes = { ...routesOf(gateway, name), change: accept };
     const selection = selector && (await select(routes, { ...selector, kind: ["durable"] }));
     if (dryRun) {
       const calls = selection?.lanes.flat() ?? ids.map((id) => ({ id }));
       const examples = selection?.causes.list().map(({ example }) => example);
-      for (const line of await previewAcceptance(gateway, name, calls, examples)) print(line);
+      for (const line of await previewAcceptance(gateway, name, calls, decisions, examples))
+        print(line);
       print(`would retry ${callsText(calls.length)}`);
       return;
     }

@@ -41,7 +41,7 @@ it("shows each failed try of a nested call once", () => {
   expect(steps.map(({ name }) => name.split(" ")[0])).toEqual(["credit", "credit", "sealed"]);
 });
 
-it("marks a skipped step, and hides the mark and the starts of both call formats", () => {
+it("marks skipped tasks, also open ones, and hides the marks and the starts of both formats", () => {
   const kept = (name: string, facts: Partial<StepRecord>) => ({
     name,
     result: encodeStepRecord({ kind: "value", note: "", json: "1", ...facts }),
@@ -50,12 +50,17 @@ it("marks a skipped step, and hides the mark and the starts of both call formats
     kept("audit", { number: 1 }),
     kept("engine.start", { number: 2 }),
     kept("$mark", { kind: "retried", skips: "audit" }),
+    kept("$sleep", { kind: "retried", skips: "nap" }),
+    kept("$call", { kind: "retried", skips: "$b.1.1" }),
+    kept("$open", { kind: "started", of: "$b.1.1", target: "p.C/0/a", method: "pay" }),
     kept("$new", { kind: "started", of: "$a.1.1" }),
     kept("$old.1.start", { step: "start of book on p.C/0/a" }),
   ]);
   expect(steps).toMatchObject([
     { name: "audit", skipped: true },
     { name: "engine.start", skipped: false },
+    { name: "nap", skipped: true },
+    { name: "pay on p.C/0/a", skipped: true },
   ]);
 });
 

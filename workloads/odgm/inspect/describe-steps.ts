@@ -60,7 +60,14 @@ export function stepsOf(kept: readonly KeptStep[]): StoredCallStep[] {
     ),
   );
   const skipped = new Set(parsed.map(({ record }) => record?.skips));
-  return parsed
+  // A task that was skipped while it was open has no result, and a wait may have no record at all.
+  const unended = [...skipped]
+    .flatMap((name) => (name === undefined || kept.some((one) => one.name === name) ? [] : [name]))
+    .map((name) => {
+      const start = parsed.find(({ record }) => record?.of === name)?.record;
+      return Object.assign(timedStep(stepTitleOf(name, start), {}, false), { skipped: true });
+    });
+  const ended = parsed
     .filter(({ record }) => record?.kind !== "failed" || !caught.has(callOf(record, record.number)))
     .filter(({ name, record }) => isShown(name, record))
     .sort((a, b) => (a.record?.number ?? 0) - (b.record?.number ?? 0))
@@ -72,6 +79,7 @@ export function stepsOf(kept: readonly KeptStep[]): StoredCallStep[] {
       if (shown !== undefined) step.result = valueOf(shown, RESULT_BYTES_MAX);
       return step;
     });
+  return [...ended, ...unended];
 }
 
 function isShown(name: string, record: StepRecord | undefined): boolean {

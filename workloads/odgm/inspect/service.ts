@@ -23,7 +23,7 @@ import { checkedId, decodeRequestAs, type NameSettings } from "../base/request-c
 import { calledCollection } from "../member/called-collection.ts";
 import { checkNotErased, isErasedAt } from "../shards/erasure.ts";
 import { atLeader, type Inquiry } from "./at-leader.ts";
-import { readSample, requestedFields, retryAccepting } from "./check/requests.ts";
+import { isAccepting, readSample, requestedFields, retryAccepting } from "./check/requests.ts";
 import { ClosedCalls } from "./closed-calls.ts";
 import { detailOf, summaryOf } from "./describe.ts";
 import {
@@ -138,8 +138,8 @@ export class CallInspection {
       }
       if (found.kind === "finished") throw noCall(scope);
       if (call.method === Method.RETRY_CALL) closed.checkRetry(summaryOf(at, found));
-      if (call.method === Method.RETRY_CALL && request.acceptsCode) {
-        await this.#steer(at, found, "accept-code");
+      if (call.method === Method.RETRY_CALL && isAccepting(request)) {
+        await this.#steer(at, found, "accept-code", request.decisions);
         return encoded(CallChangedSchema, { acceptsCode: true });
       }
       await this.#steer(at, found, actionOf(call.method));
@@ -173,7 +173,12 @@ export class CallInspection {
     });
   }
 
-  async #steer(at: LedPartition, found: Found, action: Action | "accept-code"): Promise<void> {
+  async #steer(
+    at: LedPartition,
+    found: Found,
+    action: Action | "accept-code",
+    decisions: readonly string[] = [],
+  ): Promise<void> {
     const { id, objectId: object, fnId: fn, kind, state } = summaryOf(at, found);
     const collection = at.collection.name;
     const name = `${collection} ${id} ${object}`;
@@ -182,7 +187,9 @@ export class CallInspection {
     }
     this.#changing.add(name);
     try {
-      await (action === "accept-code" ? retryAccepting(at, found) : steer(at, found, action));
+      await (action === "accept-code"
+        ? retryAccepting(at, found, decisions)
+        : steer(at, found, action));
     } finally {
       this.#changing.delete(name);
     }

@@ -3,6 +3,7 @@
 import { cutUtf8 } from "../../../base/index.ts";
 
 import { METHOD_TIMEOUT_MS_MAX } from "../classes/code.ts";
+import { decodeDecisions, encodeDecisions } from "./decisions.ts";
 import { DURABLE_RETRY_MS } from "./durable.ts";
 import { countOf, fieldsOf, parseFields, textOf, textsOf } from "./json-fields.ts";
 import type { Suspension, WorkflowTerms } from "./workflows.ts";
@@ -59,6 +60,8 @@ export interface AttemptTerms {
    * An operator has accepted code that differs from the records. The runner records its choices.
    */
   readonly acceptsCode?: boolean | undefined;
+  /** The decisions that the operator has named (decisions.ts). They imply `acceptsCode`. */
+  readonly decisions?: readonly string[] | undefined;
   /** The attempt only replays the records, and starts no task. No header carries this. */
   readonly isCheck?: boolean | undefined;
 }
@@ -69,19 +72,22 @@ const NOTE_FLAGS = { none: "e", some: "s" } as const;
 export function renderAttemptTerms(terms: AttemptTerms): string {
   const { holds, hasScopedKeys, isNested = false, methodMs = 0, notes, workflow } = terms;
   const flags = `${holds ? "h" : ""}${hasScopedKeys ? "k" : ""}${isNested ? "n" : ""}`;
-  const accepts = terms.acceptsCode === true ? "a" : "";
+  const decisions = encodeDecisions(terms.decisions ?? []);
+  // A runner that ignores the decisions must not make its own.
+  const accepts = terms.acceptsCode === true && decisions === "" ? "a" : "";
   const canonical = terms.hasCanonicalKeys === true ? "c" : "";
   const noted = notes === undefined ? "" : NOTE_FLAGS[notes];
   const text = `${flags}${accepts}${canonical}${noted}:${Math.ceil(methodMs)}`;
   const whole = workflow === undefined ? text : `${text}:${renderWorkflowTerms(workflow)}`;
-  return `${whole} ${terms.seed ?? ""} ${terms.rawId ?? ""}`.trimEnd();
+  return `${whole} ${terms.seed ?? ""} ${terms.rawId ?? ""} ${decisions}`.trimEnd();
 }
 
 /** Reads {@link TERMS_HEADER}; undefined if absent or malformed. Ignores unknown flags. */
 export function parseAttemptTerms(text: string | undefined): AttemptTerms | undefined {
-  const [, flags, ms, rest, seed, rawId] =
-    /^([a-z]*):(\d{1,10})\b(?::(\S+))?(?: (\S+)?(?: (\S+))?)?/.exec(text ?? "") ?? [];
+  const [, flags, ms, rest, seed, rawId, named] =
+    /^([a-z]*):(\d{1,10})\b(?::(\S+))?(?: (\S+)?(?: (\S+)?(?: (\S+))?)?)?/.exec(text ?? "") ?? [];
   if (flags === undefined) return undefined;
+  const decisions = named === undefined ? undefined : decodeDecisions(named);
   const methodMs = Number(ms) === 0 ? undefined : Number(ms);
   return {
     holds: flags.includes("h"),
@@ -90,7 +96,8 @@ export function parseAttemptTerms(text: string | undefined): AttemptTerms | unde
     seed,
     rawId,
     isNested: flags.includes("n"),
-    acceptsCode: flags.includes("a") || undefined,
+    acceptsCode: flags.includes("a") || decisions !== undefined || undefined,
+    decisions,
     notes: (["some", "none"] as const).find((one) => flags.includes(NOTE_FLAGS[one])),
     methodMs,
     workflow: rest === undefined ? undefined : parseWorkflowTerms(rest.split(":")),

@@ -299,7 +299,7 @@ function storedCallsAt(path: string, owner: "Class" | "Object"): Paths {
       get: {
         operationId: `get${owner}Call`,
         summary: "Read a stored call with its argument and steps",
-        parameters: parameters("acceptCode", "replay"),
+        parameters: parameters("acceptCode", "decisions", "replay"),
         responses: { 200: answer("The call.", "CallDetail"), ...READ_ERRORS },
       },
     },
@@ -321,7 +321,7 @@ function storedCallsAt(path: string, owner: "Class" | "Object"): Paths {
       post: {
         operationId: `retry${owner}Call`,
         summary: "Run a stored call now, or queue a dead letter again",
-        parameters: parameters("acceptCode"),
+        parameters: parameters("acceptCode", "decisions"),
         responses: { 200: answer("The next attempt accepts the code.", "CodeAccepted"), ...DONE },
       },
     },

@@ -79,6 +79,11 @@ export const PARAMETERS = {
   replay: query("replay", FLAG, "`true` adds what `oaas check` needs to replay a workflow."),
   discard: query("discard", FLAG, "`true` first cancels all pending calls and events."),
   acceptCode: query("accept_code", FLAG, "`true` accepts changed code; a GET only previews that."),
+  decisions: query(
+    "decisions",
+    TEXT,
+    "Accepts changed code with named decisions, such as `run pay#1`.",
+  ),
   namespace: header("X-Oprc-Namespace", NAMESPACE, "The namespace of the class."),
   ifMatch: header(
     "If-Match",

@@ -1,6 +1,7 @@
 // The query of a listing of stored calls.
 import { cutText } from "#api/base/index.ts";
 import { CALL_KINDS, CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
+import { decodeDecisions } from "#api/workload/oaas/calls/decisions.ts";
 
 import { restFault } from "./fault.ts";
 import { parseFlag, parseLimit, parseQuery, type Parsed } from "./query.ts";
@@ -34,18 +35,24 @@ export function parseCallQuery(query: string): Parsed<CallQuery> {
   return { kind: "ok", value: { ...value, sample: sample.value === true } };
 }
 
-/** Parses `accept_code` and `replay` of a request for one call, named as in oaas.CallRequest. */
+/** Parses `accept_code`, `decisions` and `replay` of a request for one call (oaas.CallRequest). */
 export function parseCodeQuery(
   query: string,
-): Parsed<Record<"acceptsCode" | "wantsReplay", boolean>> {
+): Parsed<Record<"acceptsCode" | "wantsReplay", boolean> & { readonly decisions: string[] }> {
   const parsed = parseQuery(query);
   if (parsed.kind === "fault") return parsed;
   const accepts = parseFlag(parsed.value, "accept_code");
   if (accepts.kind === "fault") return accepts;
   const replay = parseFlag(parsed.value, "replay");
   if (replay.kind === "fault") return replay;
-  const value = { acceptsCode: accepts.value === true, wantsReplay: replay.value === true };
-  return { kind: "ok", value };
+  const decisions = decodeDecisions(parsed.value.get("decisions") ?? "");
+  if (decisions === undefined) {
+    const message =
+      'the parameter "decisions" is malformed: percent-encode each, and join by commas';
+    return { kind: "fault", fault: restFault(400, "INVALID_REQUEST", message) };
+  }
+  const [acceptsCode, wantsReplay] = [accepts.value === true, replay.value === true];
+  return { kind: "ok", value: { acceptsCode, wantsReplay, decisions } };
 }
 
 /** Reads whether a request to resume calls discards them. */

@@ -12,7 +12,7 @@ import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { FunctionCall, FunctionDone } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
-import { acceptCode, isCodeAccepted } from "../../invoke/durable/accepted-code.ts";
+import { acceptanceOf, acceptCode } from "../../invoke/durable/accepted-code.ts";
 import type { LedPartition } from "../partition.ts";
 import { CodeCheck } from "./code-check.ts";
 import { MISMATCHES_MAX } from "./pass.ts";
@@ -208,12 +208,12 @@ it("accepts only the code that serves alone", () => {
   const { at, fn } = new Leader();
   const call = { ...at, id: "a" };
   fn.codeRevision = "new";
-  acceptCode(call, "place");
-  expect([call, { ...at, id: "b" }].map((one) => isCodeAccepted(one, "place"))).toEqual([
-    true,
-    false,
+  acceptCode(call, "place", ["run pay#1"]);
+  expect([call, { ...at, id: "b" }].map((one) => acceptanceOf(one, "place"))).toEqual([
+    { acceptsCode: true, decisions: ["run pay#1"] },
+    undefined,
   ]);
   fn.codeRevision = "new,newer";
-  expect(isCodeAccepted(call, "place")).toBe(false);
-  expect(() => acceptCode(call, "place")).toThrow("when its rollout has ended");
+  expect(acceptanceOf(call, "place")).toBeUndefined();
+  expect(() => acceptCode(call, "place", [])).toThrow("when its rollout has ended");
 });

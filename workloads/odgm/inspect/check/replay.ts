@@ -24,6 +24,9 @@ import type { LedPartition } from "../partition.ts";
 
 const NO_SECRET = "check";
 
+/** The decisions that an acceptance names; undefined for a replay without an acceptance. */
+type Decisions = readonly string[] | undefined;
+
 /** A verdict with the revision that has given it, which is empty if it is unknown, or a failure. */
 export type Replayed =
   | (Verdict & { readonly kind: "judged"; readonly revision: string })
@@ -33,7 +36,7 @@ export type Replayed =
 export function replayRequestOf(
   at: LedPartition,
   { id, call: stored }: StoredCall,
-  { callers, acceptsCode }: { callers?: Callers | undefined; acceptsCode?: boolean } = {},
+  { callers, decisions }: { callers?: Callers | undefined; decisions?: Decisions } = {},
 ): { readonly request: Uint8Array; readonly headers: Record<string, string> } {
   const { host, collection, shard, invocations } = at;
   const place = { collection, shard, invocations, id };
@@ -42,7 +45,8 @@ export function replayRequestOf(
     ...prepareQueued(host, { invokeTimeoutMs: CHECK_MS_MAX }, place, stored),
   };
   const workflow = workflowTermsOf(stored, NO_SECRET, host.time.clock.nowMs());
-  const job = attemptJob({ call, stored }, undefined, { workflow, acceptsCode });
+  const acceptsCode = decisions !== undefined;
+  const job = attemptJob({ call, stored }, undefined, { workflow, acceptsCode, decisions });
   const durable = { acceptedAtMs: stored.durable?.acceptedAtMs ?? 0, attempt: stored.attempt + 1 };
   const request = withDefaultArgs(defaultArgsOf(call.fn), job.call.request);
   const steps = [...readSteps(invocations.reader, id)];
@@ -56,7 +60,7 @@ export function replayRequestOf(
 export function replay(
   at: LedPartition,
   found: StoredCall,
-  acceptsCode = false,
+  decisions?: Decisions,
 ): Promise<Replayed> {
   const { functions, callers } = at.host;
   const fn = at.collection.functions.find(found.call.fn);
@@ -65,7 +69,7 @@ export function replay(
     return Promise.resolve({ kind: "judged", mismatch, decision: "", revision: "" });
   }
   const call = {
-    ...replayRequestOf(at, found, { callers, acceptsCode }),
+    ...replayRequestOf(at, found, { callers, decisions }),
     method: "check",
     url: fn.url,
     protocol: fn.protocol,
@@ -78,13 +82,15 @@ export function replay(
 }
 
 /** Says what `--accept-code` would decide first. Rejects if the workflow cannot be replayed. */
-export async function previewAcceptance(at: LedPartition, found: StoredCall): Promise<string> {
-  const replayed = await replay(at, found, true);
+export async function previewAcceptance(
+  at: LedPartition,
+  found: StoredCall,
+  decisions: readonly string[],
+): Promise<string> {
+  const replayed = await replay(at, found, decisions);
   if (replayed.kind === "judged") {
     const { mismatch, decision } = replayed;
-    return mismatch === ""
-      ? decision || "fits the code"
-      : `stays parked, so only an edit helps: ${mismatch}`;
+    return mismatch === "" ? decision || "fits the code" : `stays parked: ${mismatch}`;
   }
   const isOlder = replayed.failure.status === status.UNIMPLEMENTED;
   throw isOlder

@@ -3,6 +3,7 @@ import { create } from "@bufbuild/protobuf";
 
 import type { CallRequest, StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import { StoredCallReplaySchema } from "#api/gen/oaas-calls_pb.ts";
+import { problemOfDecisions } from "#api/workload/oaas/calls/decisions.ts";
 
 import { refuse } from "../../base/errors.ts";
 import { acceptCode, checkOneRevision, endAcceptance } from "../../invoke/durable/accepted-code.ts";
@@ -23,12 +24,21 @@ export function readSample(at: LedPartition, limit: number): Omit<PartitionPage,
   };
 }
 
+/** Whether a request accepts the code, or previews that. Throws a refusal of its decisions. */
+export function isAccepting({ acceptsCode, decisions }: CallRequest): boolean {
+  const problem = problemOfDecisions(decisions);
+  if (problem !== undefined) throw refuse("INVALID_REQUEST", problem);
+  return acceptsCode || decisions.length > 0;
+}
+
 /** The fields of a call that are shown only on request. */
 export async function requestedFields(
   at: LedPartition,
   found: Listed,
-  { wantsReplay, acceptsCode }: CallRequest,
+  request: CallRequest,
 ): Promise<Partial<Pick<StoredCall, "replay" | "decision">>> {
+  const { wantsReplay, decisions } = request;
+  const acceptsCode = isAccepting(request);
   if (found.kind !== "pending" || found.call.workflow !== true) {
     // A durable method cannot be replayed without the turn of its object.
     return acceptsCode ? { decision: "has no preview, because it is no pending workflow" } : {};
@@ -38,11 +48,15 @@ export async function requestedFields(
     : {};
   if (!acceptsCode) return fields;
   checkOneRevision(at, found.call.fn);
-  return { ...fields, decision: await previewAcceptance(at, found) };
+  return { ...fields, decision: await previewAcceptance(at, found, decisions) };
 }
 
 /** Retries a call or its dead letter, and lets that attempt accept the code. */
-export async function retryAccepting(at: LedPartition, found: Found): Promise<void> {
+export async function retryAccepting(
+  at: LedPartition,
+  found: Found,
+  decisions: readonly string[],
+): Promise<void> {
   const stored = found.kind === "letter" ? found.dead : found;
   if (!("call" in stored) || stored.call.durable === undefined) {
     // A call without steps fits any code.
@@ -53,7 +67,7 @@ export async function retryAccepting(at: LedPartition, found: Found): Promise<vo
     throw refuse("CALL_RUNNING", "an attempt is under way: accept the code when it has ended");
   }
   const place = { ...at, id: stored.id };
-  acceptCode(place, stored.call.fn);
+  acceptCode(place, stored.call.fn, decisions);
   await steer(at, found, "retry").catch((cause: unknown) => {
     endAcceptance(place);
     throw cause;

@@ -3,6 +3,8 @@
 // The permission is for the code that a person has looked at, so it ends with a deploy. It is kept
 // only in the leader's memory: the runner records its decisions, and a call that loses the
 // permission before that stays parked.
+import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
+
 import { refuse } from "../../base/errors.ts";
 import { memberClock } from "../../base/member-clock.ts";
 import type { DurableCall } from "./durable-call.ts";
@@ -13,9 +15,13 @@ const KEPT_MS = 600_000;
 
 type Place = Pick<DurableCall, "collection" | "invocations" | "id">;
 
+/** The terms of an attempt that has the permission. */
+export type Acceptance = Pick<AttemptTerms, "acceptsCode" | "decisions">;
+
 interface Permission {
   readonly revision: string;
   readonly untilMs: number;
+  readonly decisions: readonly string[];
 }
 
 /** By partition and call, the oldest first. Times are on the monotonic clock. */
@@ -29,7 +35,7 @@ export function checkOneRevision(at: Pick<Place, "collection">, fn: string): voi
 }
 
 /** Gives the permission to a call of this method. Throws a refusal. */
-export function acceptCode(at: Place, fn: string): void {
+export function acceptCode(at: Place, fn: string, decisions: readonly string[]): void {
   checkOneRevision(at, fn);
   const nowMs = memberClock.monotonicMs();
   const calls = accepted.get(at.invocations) ?? new Map<string, Permission>();
@@ -42,15 +48,14 @@ export function acceptCode(at: Place, fn: string): void {
   if (calls.size >= WAITING_MAX) {
     throw refuse("OVERLOADED", `${WAITING_MAX} calls wait to run with accepted code: ask again`);
   }
-  calls.set(at.id, { revision: revisionOf(at, fn), untilMs: nowMs + KEPT_MS });
+  calls.set(at.id, { revision: revisionOf(at, fn), untilMs: nowMs + KEPT_MS, decisions });
 }
 
-/** Whether the attempt that begins now has the permission. */
-export function isCodeAccepted(at: Place, fn: string): boolean {
-  const { revision, untilMs = 0 } = accepted.get(at.invocations)?.get(at.id) ?? {};
-  return (
-    revision !== undefined && revision === revisionOf(at, fn) && untilMs > memberClock.monotonicMs()
-  );
+/** The permission of the attempt that begins now; undefined if it has none. */
+export function acceptanceOf(at: Place, fn: string): Acceptance | undefined {
+  const { revision, untilMs = 0, decisions } = accepted.get(at.invocations)?.get(at.id) ?? {};
+  if (revision === undefined || revision !== revisionOf(at, fn)) return undefined;
+  return untilMs > memberClock.monotonicMs() ? { acceptsCode: true, decisions } : undefined;
 }
 
 /** Withdraws the permission. */

@@ -33,7 +33,7 @@ import { callIdOf } from "../call-ids.ts";
 import { callFunction, type CallFate, type Job } from "../function-call.ts";
 import { durableOwner } from "../sends/call-origin.ts";
 import { isLockConflict } from "../turns/chain.ts";
-import { endAcceptance, isCodeAccepted } from "./accepted-code.ts";
+import { acceptanceOf, endAcceptance } from "./accepted-code.ts";
 import { isExhausted, planNextAttempt, type Blame } from "./attempt-plan.ts";
 import { cancelled } from "./cancel.ts";
 import { failureText, LOGGED_MAX } from "./dead-call.ts";
@@ -165,9 +165,9 @@ export class DurableAttempt implements RunningAttempt {
     const { secret } = this;
     const workflow =
       secret === undefined ? undefined : workflowTermsOf(stored, secret, memberClock.nowMs());
-    const acceptsCode = isCodeAccepted(call, stored.fn);
+    const { acceptsCode, decisions } = acceptanceOf(call, stored.fn) ?? {};
     return {
-      ...attemptJob(begun, this.#stage, { methodMs, workflow, acceptsCode }),
+      ...attemptJob(begun, this.#stage, { methodMs, workflow, acceptsCode, decisions }),
       durable: { acceptedAtMs, attempt: this.number },
       onRevision: (revision) => (this.#ranOn = revision),
     };

@@ -111,7 +111,7 @@ export function openStage(
 export function attemptJob(
   { call, stored, run }: Pick<BegunAttempt, "call" | "stored"> & Partial<BegunAttempt>,
   stage: Stage | undefined,
-  { methodMs, workflow, acceptsCode }: Partial<AttemptTerms> = {},
+  { methodMs, workflow, acceptsCode, decisions }: Partial<AttemptTerms> = {},
 ): Job {
   const { id, invocations } = call;
   const { attempt, origin, hold } = stored;
@@ -129,6 +129,7 @@ export function attemptJob(
         holds: hold === true || workflow !== undefined,
         workflow,
         acceptsCode,
+        decisions,
         hasScopedKeys: origin !== undefined,
         ...keys,
         methodMs,

@@ -46,7 +46,6 @@ import type { Commit } from "./storage.ts";
 import { runUnsynced } from "./unsynced.ts";
 import { withWatchHeaders } from "./watch-headers.ts";
 import { checkWorldOf } from "./workflow/check.ts";
-import { WrongGuess } from "./workflow/places.ts";
 import { Replayed } from "./workflow/replay.ts";
 import { Suspended } from "./workflow/wait-rules.ts";
 import type { CheckCondition } from "./workflow/workflow.ts";
@@ -207,9 +206,6 @@ async function callWithRetries(what: MethodCall): Promise<Answer> {
       const answer = await (isWatch ? withWatchHeaders(answering, attempt.run) : answering);
       return completedAnswer(what, attempt, answer);
     } catch (cause: unknown) {
-      if (cause instanceof WrongGuess) {
-        return await callWithRetries({ ...what, corrections: cause.corrections });
-      }
       const isFatal = attempt.run.abandonment?.kind === "fatal";
       const isOfState = needsState && !isFatal && cause instanceof ObjectError;
       if (isOfState && isPassing(what, cause)) throw stateAway(cause);

@@ -25,17 +25,6 @@ export interface HostedClass {
   readonly reruns: Reruns;
 }
 
-/**
- * Mends a wrong guess about accepted code (workflow/places.ts).
- * - added: the call of this slot is new, and takes no other call's record. With `twin`, the record
- *   that it had got by mistake, this holds only until another call has taken that one.
- * - removed: the record answers no call from `place` on.
- * - reserved: the record answers no call before `place`.
- */
-export type Correction =
-  | { readonly kind: "added"; readonly slot: string; readonly twin?: string | undefined }
-  | { readonly kind: "removed" | "reserved"; readonly slot: string; readonly place: number };
-
 /** One call of a method of a hosted class. */
 export interface MethodCall extends HostedClass {
   readonly name: string;
@@ -48,8 +37,6 @@ export interface MethodCall extends HostedClass {
   readonly endMs: number;
   /** The method is the condition of a workflow, which reads the newest state and nothing else. */
   readonly isCondition?: boolean;
-  /** What earlier replays in this attempt have learned about accepted code. */
-  readonly corrections?: readonly Correction[];
 }
 
 /** Why a send or an alarm of this call would be refused; undefined if no reason is known. */

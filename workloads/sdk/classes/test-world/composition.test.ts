@@ -277,6 +277,35 @@ describe("an interruption", () => {
     expect(await notes()).toEqual([["finished", "Interrupted"]]);
   });
 
+  describe("reaches the method, although a lost branch goes on to", () => {
+    const losers: Readonly<Record<string, Body>> = {
+      "a call": (self, step) => step("b", () => delay(60)).then(() => self.note("lost")),
+      "a sleep": () => nap("b", 9),
+      "a child": () => child("lost").blocked(),
+      "a step with a signal": (_, step) =>
+        step("b", (_key, { signal }) => delay(300, 0, { signal })),
+    };
+    const works: Readonly<Record<string, Body>> = {
+      "a step": (_, step) => step("work", () => delay(200)),
+      "a child that finishes": () => child("work").stubborn(),
+    };
+    const rows = Object.entries(losers).flatMap(([lost, loser]) =>
+      Object.entries(works).map(([awaited, work]) => [lost, awaited, loser, work] as const),
+    );
+    it.each(rows)("%s, while the method awaits %s", async (_lost, _awaited, loser, work) => {
+      const { world, notes, stop } = await started(async (self, step) => {
+        const lost = step("a", () => delay(30)).then(() => loser(self, step));
+        await Promise.race([lost, step("quick", () => 1)]);
+        void step("stop", () => delay(60).then(() => void stop()));
+        await work(self, step);
+        const error = await self.note("credit").catch(nameOf);
+        return [error, await nap("refund", 1)];
+      });
+      await world.pass(3 * DAY);
+      expect(await notes()).toEqual([["Interrupted", "refund"]]);
+    });
+  });
+
   it("keeps the outcome of a child with a deadline, written as in the guide", async () => {
     const { world, notes, stop } = await started(async () => {
       const delivery = child("a").stubborn();

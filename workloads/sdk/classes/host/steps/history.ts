@@ -6,12 +6,16 @@
 //   $@DIGEST  a call or send stands for another one; the JSON is the slot of that one
 //   $+DIGEST  an added task may run although recorded ones come after it
 //   $>DIGEST  a call's record answers only after a result; the JSON has its slot and that number
+//   $!DIGEST  unchanged code was parked because it took another path; one mark for each time
+import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
 import { countOf, parseFields } from "#api/workload/oaas/calls/json-fields.ts";
 import { stepTitleOf, type StepRecord } from "#api/workload/oaas/calls/step-records.ts";
 
+import { shielded } from "../run.ts";
 import type { Journal } from "./journal.ts";
 import { RESERVED_PREFIX } from "./options.ts";
 import { hiddenNameOf, type Task } from "./task.ts";
+import { readYield } from "./yields.ts";
 
 /** Matches the name of a nested call's record, which is its slot and a suffix. */
 const CALL_RECORD = /^(\$[\w-]+\.\d+)\.(?:\d+|start)$/;
@@ -38,13 +42,27 @@ export interface PastTask {
   readonly state: (typeof STATES)[number];
   /** The method had asked for it before it got any result with a higher number. */
   readonly number: number;
+  /** The number of the last result before it. */
+  readonly place: number;
   readonly argument?: string | undefined;
 }
+
+/** A history that can only be read. */
+export type Past = Omit<
+  History,
+  "reach" | "skip" | "reserve" | "pair" | "insert" | "noteDivergence"
+>;
 
 /** The past of one attempt. */
 export class History {
   /** The top-level tasks that a replay must reach or skip, and has not. The earliest is first. */
   readonly missing = new Map<string, PastTask>();
+  /** The skipped tasks that this attempt has not asked for. */
+  readonly skipped = new Map<string, PastTask>();
+  /** Whether any task is paired with another one's record. */
+  hasPairs = false;
+  /** The number of attempts in which `noteDivergence` was called. */
+  divergences = 0;
   readonly #journal: Journal;
   readonly #tasks = new Map<string, PastTask>();
   /** The unreached calls and sends of other revisions that may have written, at any depth. */
@@ -53,10 +71,13 @@ export class History {
   readonly #closed = new Set<string>();
   /** The numbers that `reserve` has given to slots. */
   readonly #reserved = new Map<unknown, number>();
+  readonly #guardsWrites: boolean;
 
-  /** `wait` names the wait at which the call has stopped. Without a seed, that has no record. */
-  constructor(journal: Journal, wait: string | undefined) {
+  constructor(journal: Journal, { holds = false, workflow }: Partial<AttemptTerms> = {}) {
     this.#journal = journal;
+    this.#guardsWrites = workflow !== undefined || (holds && !readYield(journal));
+    // Without a seed, the wait at which the call has stopped has no record.
+    const wait = workflow?.wait?.kind === "call" ? undefined : workflow?.wait?.name;
     for (const [name, record] of journal.entries()) this.#read(name, record);
     if (wait !== undefined && !this.#tasks.has(wait)) {
       this.#read(wait, { kind: "started", note: "", json: "null", of: wait });
@@ -70,7 +91,18 @@ export class History {
     for (const [name, { skips, json }] of journal.entries()) {
       if (skips !== undefined) this.#leaveOut(slotOf(skips), Number(json));
       if (name.startsWith(`${RESERVED_PREFIX}>`)) this.#readReservation(json);
+      if (name.startsWith(`${RESERVED_PREFIX}@`)) this.hasPairs = true;
+      if (name.startsWith(`${RESERVED_PREFIX}!`)) this.divergences += 1;
     }
+  }
+
+  get lastNumber(): number {
+    return this.#journal.lastNumber;
+  }
+
+  /** Whether the running code is known to have recorded this task. */
+  isOfThisCode({ record }: PastTask): boolean {
+    return this.#journal.revision !== undefined && record.revision === this.#journal.revision;
   }
 
   get(slot: string): PastTask | undefined {
@@ -81,12 +113,14 @@ export class History {
   reach(slot: string, isReplayed: boolean): void {
     this.missing.delete(slot);
     this.#writes.delete(slot);
+    this.skipped.delete(slot);
     if (isReplayed) this.#closed.add(slot);
     else this.#closed.delete(slot);
   }
 
-  isUnreached(slot: string): boolean {
-    return this.missing.has(slot) || this.#writes.has(slot);
+  /** The missing tasks, and the unreached writes inside of steps. */
+  unreached(): readonly PastTask[] {
+    return [...new Set([...this.missing.values(), ...this.unreachedWrites()])];
   }
 
   /** The unreached calls and sends of other revisions that may have written. */
@@ -94,11 +128,24 @@ export class History {
     return [...this.#writes.values()].filter(({ record }) => !this.#isInClosedStep(record));
   }
 
-  /** The slots of all calls or sends to the method and object of this one, the earliest first. */
-  slotsLike(slot: string): readonly string[] {
-    const own = this.get(slot);
-    const all = [...this.#tasks.values()].filter((past) => own && titleOf(past) === titleOf(own));
-    return all.sort((a, b) => a.number - b.number).map((past) => past.slot);
+  /** Those of them that a call must not repeat with another argument. */
+  guardedWrites(): readonly PastTask[] {
+    return this.#guardsWrites ? this.unreachedWrites() : [];
+  }
+
+  /** Whether an earlier attempt has begun this task. A finished one gets its record instead. */
+  isBegun(slot: string): boolean {
+    return (this.get(slot)?.state ?? "finished") !== "finished";
+  }
+
+  /** The name of a task in an operator's decisions (api/workload/oaas/calls/decisions.ts). */
+  nameOf(past: PastTask): string {
+    const { method, within } = past.record;
+    if (method === undefined) return titleOf(past);
+    const all = [...this.#tasks.values()]
+      .filter(({ record }) => record.method === method && record.within === within)
+      .sort((a, b) => a.number - b.number);
+    return `${within === undefined ? "" : `${within}/`}${method}#${all.indexOf(past) + 1}`;
   }
 
   /** A name for a new marker that begins with `name`, and that no step or marker has. */
@@ -144,12 +191,14 @@ export class History {
   pair(slot: string, past: string): void {
     const mark = { kind: "read", note: "", json: JSON.stringify(past) } as const;
     this.#journal.stage(hiddenNameOf("@", slot), "an accepted change", mark);
+    this.hasPairs = true;
+    this.reach(past, false);
   }
 
-  /** The slot that {@link pair} has given this one. */
+  /** The slot that {@link pair} has given this one, unless {@link insert} has corrected that. */
   pairOf(slot: string): string | undefined {
-    const mark = this.#tasks.size === 0 ? undefined : this.#journal.get(hiddenNameOf("@", slot));
-    return mark && String(JSON.parse(mark.json));
+    const mark = this.hasPairs ? this.#journal.get(hiddenNameOf("@", slot)) : undefined;
+    return mark === undefined || this.isInserted(slot) ? undefined : String(JSON.parse(mark.json));
   }
 
   /** Lets an added task run before recorded ones, also in the attempts that finish it. */
@@ -162,6 +211,13 @@ export class History {
     return this.#journal.get(hiddenNameOf("+", slot)) !== undefined;
   }
 
+  /** Stores a mark at once, because the staged ones of a parked attempt are dropped. */
+  noteDivergence(): void {
+    const mark = { kind: "read", note: "", json: "null" } as const;
+    this.#journal.stage(hiddenNameOf("!", String(this.divergences)), "another path", mark);
+    void shielded(Promise.resolve(this.#journal.flush()));
+  }
+
   #readReservation(json: string): void {
     const { slot, from } = parseFields(json) ?? {};
     this.#reserved.set(slot, Math.max(this.#reserved.get(slot) ?? 0, countOf(from) ?? 0));
@@ -170,6 +226,8 @@ export class History {
   #leaveOut(slot: string, before: number): void {
     if (before === NEVER) this.missing.delete(slot);
     else this.reach(slot, true);
+    const past = this.#tasks.get(slot);
+    if (past !== undefined) this.skipped.set(slot, past);
   }
 
   #isInClosedStep({ parent, within }: StepRecord): boolean {
@@ -184,7 +242,9 @@ export class History {
     const state = this.#stateOf(stored, record);
     if (state === undefined) return;
     const { of: name = stored, number = NEVER, within, revision } = record;
-    this.#add({ slot: slotOf(name), name, record, state, number, argument: record.argument });
+    const place = record.kind === "started" ? number : number - 1;
+    const { argument } = record;
+    this.#add({ slot: slotOf(name), name, record, state, number, place, argument });
     if (within === undefined || state === "unsent") return;
     const step = { kind: "tried", note: "", json: "null", role: "step", revision } as const;
     // Skipping a step would hide its writes, which the edit may have moved elsewhere.
@@ -195,6 +255,7 @@ export class History {
       record: step,
       state: hasWritten ? "written" : "failing",
       number,
+      place,
     });
   }
 
@@ -202,7 +263,8 @@ export class History {
     const other = this.#tasks.get(past.slot) ?? past;
     const kept = STATES.indexOf(other.state) > STATES.indexOf(past.state) ? other : past;
     const number = Math.min(past.number, other.number);
-    this.#tasks.set(past.slot, { ...kept, number, argument: past.argument ?? other.argument });
+    const [place, argument] = [Math.min(past.place, other.place), past.argument ?? other.argument];
+    this.#tasks.set(past.slot, { ...kept, number, place, argument });
   }
 
   #stateOf(name: string, { kind, role, of }: StepRecord): PastTask["state"] | undefined {
@@ -233,6 +295,11 @@ export function isTwin({ slot, title, callee }: Task, past: PastTask): boolean {
 /** The name by which people see a task. */
 export function titleOf({ slot, record }: PastTask): string {
   return stepTitleOf(slot, record);
+}
+
+/** Whether two slots are those of equal calls or sends, which differ only in their numbers. */
+export function isEqual(one: string, other: string): boolean {
+  return CALL_SLOT.test(one) && CALL_SLOT.exec(one)?.[1] === CALL_SLOT.exec(other)?.[1];
 }
 
 function slotOf(name: string): string {

@@ -17,6 +17,7 @@ import { argumentOf, digestOf, storedAliasesOf, uuidOf } from "../nested/keys.ts
 import type { Callee, NestedCalls } from "../nested/nested-calls.ts";
 import { Halt, type Run } from "../run.ts";
 import { Replay } from "../workflow/replay.ts";
+import type { Asked } from "../workflow/situation.ts";
 import { Bodies, type Scope, type StepBody } from "./bodies.ts";
 import { CallRecords } from "./call-records.ts";
 import { Delivery } from "./delivery.ts";
@@ -222,6 +223,7 @@ export class Steps {
       });
     const [argument, site] = [briefArgument(json), new Error(label)];
     const task: Task = { slot, label, around, options: {}, callee, call, argument, site, effect };
+    if (this.replay.withholds(task)) return await this.invoke(call);
     return await this.#track(around, this.#perform(task, []));
   }
 
@@ -297,7 +299,9 @@ export class Steps {
   #isFree(slot: string): boolean {
     if (this.#taken.has(slot)) return false;
     const meant = this.replay.history.pairOf(slot) ?? slot;
-    return !this.#taken.has(meant) && !this.replay.isSkipped(meant);
+    return (
+      !this.#taken.has(meant) && !this.replay.history.isSkippedAt(meant, this.replay.now.place)
+    );
   }
 
   /** The running tasks, without the steps that wait for one of these held tasks. */
@@ -330,14 +334,14 @@ export class Steps {
    */
   async #perform(asked: Task, inner: readonly string[]): Promise<unknown> {
     const { around } = asked;
-    const slot = this.replay.slotOf(asked);
-    const task = slot === asked.slot ? asked : { ...asked, slot };
+    const task = this.replay.ask(asked);
+    const { slot } = task;
     const slots = new Set([asked.slot, slot]);
     this.#begin(task, task.callee === undefined);
     for (const one of slots) this.#taken.add(one);
     for (const scope of scopesOf(around)) scope.inner.push(...slots);
     const replayed = this.#replay(task);
-    this.gate?.waits.ask?.(asked, this.#isAhead && !replayed && !this.replay.isBehind);
+    this.gate?.waits.ask?.(asked, this.#isAhead && !replayed && !this.replay.now.isBehind);
     const held = replayed === undefined ? this.replay.admit(task) : undefined;
     const verdict = held && (await held);
     if (verdict === "passed") return false;
@@ -355,7 +359,7 @@ export class Steps {
     );
     if (replayed === undefined && this.#isAlone(task, this.gate?.waits.resting)) {
       // An earlier attempt, on other code, may have got beyond a marker or an added task.
-      this.#isAhead ||= task.role !== "changed" && !this.replay.isBehind;
+      this.#isAhead ||= task.role !== "changed" && !this.replay.now.isBehind;
       this.journal.flushSoon();
     }
     if ("kind" in end) return this.#resultOf(task, end);
@@ -403,7 +407,7 @@ export class Steps {
       .then(() => this.#assertWanted(around));
   }
 
-  #replay(task: Task): Promise<StepRecord | StepFailure> | undefined {
+  #replay(task: Asked): Promise<StepRecord | StepFailure> | undefined {
     const name = this.#nameOf(task);
     const record = this.journal.get(name);
     this.journal.reach(name);
@@ -434,7 +438,7 @@ export class Steps {
     const startedAtMs = Date.now();
     const key = task.callee === undefined ? "" : this.#keyOf(name);
     const started = this.#calls.start(task, name, () => {
-      const number = this.replay.isBehind ? this.replay.lastDelivered : this.journal.lastNumber;
+      const number = this.replay.now.isBehind ? this.replay.lastDelivered : this.journal.lastNumber;
       return { ...factsOf(task), number, startedAtMs, key };
     });
     if (started !== undefined) await started.finally(this.#run.pause());
@@ -451,7 +455,7 @@ export class Steps {
     if ("error" in settled && settled.error instanceof Halt) throw settled.error;
     this.openTasks.delete(task);
     // A task that was added between recorded ones is delivered there in every attempt.
-    const place = this.replay.isBehind
+    const place = this.replay.now.isBehind
       ? { number: this.replay.lastDelivered, rank: this.journal.nextRank() }
       : { number: this.journal.nextNumber() };
     const failure = "error" in settled ? failureOf(settled.error, task.site) : undefined;
@@ -475,7 +479,7 @@ export class Steps {
     const sealInner = (): Promise<void> | undefined =>
       callee === undefined ? this.#nested.seal(facts.within ?? name) : undefined;
     if ("value" in settled || isOaaSError(settled.error)) {
-      const outline = this.replay.outline.take(task);
+      const outline = this.replay.now.outline.take(task);
       const record = { ...this.#recordOf(task, settled, facts), outline };
       await sealInner();
       if (callee !== undefined) await this.#calls.end(task, name, record, this.#isAlone(task));

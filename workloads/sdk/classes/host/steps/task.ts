@@ -85,9 +85,26 @@ export function startNameOf(name: string): string {
   return hiddenNameOf("<", name);
 }
 
+/** The name of the record that an interruption has stopped this task, which awaits the others. */
+export function stopNameOf(slot: string): string {
+  return hiddenNameOf("~", slot);
+}
+
 /** Whether a task is a `sleep` or an `until`. */
 export function isWait({ role }: Task): boolean {
   return role === "sleep" || role === "until";
+}
+
+/** The method of a call or send; undefined for other tasks. */
+export function methodOf({ callee, send }: Task): string | undefined {
+  return callee?.method ?? send?.call?.fn;
+}
+
+/** The name of a task in an operator's decisions, without the number of a call or send. */
+export function kindNameOf(task: Task): string {
+  const method = methodOf(task);
+  if (method === undefined) return task.title ?? task.slot;
+  return task.around === undefined ? method : `${task.around.root}/${method}`;
 }
 
 /** The part of an argument that records keep for messages. */

@@ -10,7 +10,7 @@ import { messageOf } from "../error-codec.ts";
 import type { MethodCall } from "../method-call.ts";
 import { shielded, type Run } from "../run.ts";
 import type { Steps } from "../steps/steps.ts";
-import type { Task, TaskNames } from "../steps/task.ts";
+import { stopNameOf, type Task, type TaskNames } from "../steps/task.ts";
 import { watchCombinators } from "./combinators.ts";
 import { Inbox } from "./inbox.ts";
 import { Interruption, type OpenRequest } from "./interruption.ts";
@@ -19,8 +19,9 @@ import { watchingStored } from "./stored-calls.ts";
 import { PATIENCE_MS, Suspended, type Wait, type WaitRules } from "./wait-rules.ts";
 import { Waker, type Turn } from "./waker.ts";
 
+const STARTED = { kind: "started", note: "", json: "null" } as const;
+
 interface Request extends OpenRequest {
-  readonly task: Task;
   readonly wait: Wait | undefined;
   /** Of a nested call: resolves when its target has stored it, or it has settled. */
   readonly known: PromiseWithResolvers<void> | undefined;
@@ -48,6 +49,10 @@ export class ConcurrentWaits implements WaitRules {
    * compensation, which an interruption must not refuse.
    */
   #hasFailed = false;
+  /** The value of `#epoch` at the latest outcome of a top-level task. */
+  #topEpoch = -1;
+  /** Whether another top-level task has ended while the latest one was open, and may have won. */
+  #wasOvertaken = false;
   /** Whether the latest outcome was that of a step or call. */
   #isAfterEffect = false;
   /**
@@ -136,15 +141,18 @@ export class ConcurrentWaits implements WaitRules {
   /** The method's timer pauses during a step or call, which has a time limit of its own. */
   async perform(task: Task, effect: () => Promise<unknown>, names: TaskNames): Promise<unknown> {
     const request = this.#requests.get(task.site);
-    if (request && this.interruption.hits(request.slot)) return await this.interruption.throw();
-    if (request?.wait !== undefined) return await this.#wait(task, request.wait);
-    const resume = this.#run.pause();
+    const resume = request?.wait === undefined ? this.#run.pause() : undefined;
     try {
+      if (request && this.interruption.hits(request.slot)) throw new Interrupted();
+      if (request?.wait !== undefined) return await this.#wait(task, request.wait);
       if (request?.known !== undefined) return await this.#call(request, effect, names);
       if (this.#what.call.durable?.attempt !== 1) await this.#catchUp();
       return await effect();
+    } catch (cause: unknown) {
+      if (cause instanceof Interrupted && request !== undefined) await this.#stopBranch(request);
+      throw cause;
     } finally {
-      resume();
+      resume?.();
     }
   }
 
@@ -176,13 +184,17 @@ export class ConcurrentWaits implements WaitRules {
     const isWait = wait !== undefined;
     if (isWait) this.#hasFailed = false;
     const isPending = this.interruption.pendingSinceMs !== undefined;
-    const isRefused = isPending && isNew && around === undefined && !this.#hasFailed;
+    const wasStopped = isPending && this.#steps.journal.get(stopNameOf(slot)) !== undefined;
+    const isRefused = wasStopped || (isPending && isNew && !around && !this.#hasFailed);
     const known = callee && Promise.withResolvers<void>();
     const isSpared = this.#hasFailed && task.role === "step";
     const epoch = (around && this.interruption.requests.get(around.root)?.epoch) ?? this.#epoch;
     const request = { task, slot, wait, isWait, epoch, isRefused, isSpared, known };
     if (this.#afterRace?.epoch === this.#epoch && around === undefined) this.#afterRace = undefined;
     else if (isWait && this.#hasOnlyLosers) this.#afterRace = request;
+    const { requests, isForked } = this.interruption;
+    const isBesideOlder = () => [...requests.values()].some((one) => one.epoch < this.#epoch);
+    this.interruption.isForked = (isForked || this.#wasOvertaken) && isBesideOlder();
     this.#requests.set(task.site, request);
     this.interruption.requests.set(slot, request);
     this.#waker.progress(isWait);
@@ -195,18 +207,34 @@ export class ConcurrentWaits implements WaitRules {
     return this.#isAfterEffect && open.length > 0 && open.every(isLoser);
   }
 
-  #close({ slot, known, task, isWait }: Request, hasFailed: boolean): void {
+  #close({ slot, known, task, isWait, epoch }: Request, hasFailed: boolean): void {
     known?.resolve();
     this.interruption.requests.delete(slot);
+    if (task.around === undefined)
+      [this.#wasOvertaken, this.#topEpoch] = [epoch <= this.#topEpoch, this.#epoch];
     this.#epoch += 1;
     this.#isAfterEffect = !isWait;
     this.#hasFailed ||= hasFailed && task.around === undefined;
     this.#waker.progress(false);
   }
 
+  /** Resolves when this task may throw `Interrupted`, which ends a pending interruption. */
+  async #stopBranch(request: Request): Promise<void> {
+    const { interruption } = this;
+    const { task, slot, isStopped } = request;
+    if (interruption.isForked && interruption.pendingSinceMs !== undefined && !task.around) {
+      request.isRefused = true;
+      // The workflow may suspend, and the task must not run when it resumes.
+      const { journal } = this.#steps;
+      if (!journal.get(stopNameOf(slot))) await journal.add(stopNameOf(slot), task.label, STARTED);
+      (await this.#waker.rest({ task })).end();
+    }
+    if (isStopped !== true || interruption.reaches(slot)) await interruption.decide();
+  }
+
   /** A task that runs again must not win a race against an event that came before. */
   async #catchUp(): Promise<void> {
-    if (this.#steps.replay.isBehind) return;
+    if (this.#steps.replay.now.isBehind) return;
     await (this.#caughtUp ??= this.#waker.catchUp());
     this.#run.assertAlive(true);
   }
@@ -215,12 +243,12 @@ export class ConcurrentWaits implements WaitRules {
     const isHeld = (): boolean =>
       this.#afterRace?.slot === name && !this.#inbox.mark(startMarkOf(name));
     // While the replay is behind, it holds the other tasks until this wait rests.
-    if (isHeld() && !this.#steps.replay.isBehind) await this.#waker.awaitRunning(isHeld);
+    if (isHeld() && !this.#steps.replay.now.isBehind) await this.#waker.awaitRunning(isHeld);
     const rest: Rest = { task, start: { kind, name, atMs, afterMs, isPolled: false }, check };
     const turn = await this.#waker.rest(rest);
     await turn.begun;
     turn.end();
-    if (this.interruption.hits(task.slot)) return await this.interruption.throw();
+    if (this.interruption.hits(task.slot)) throw new Interrupted();
     const { outcome = { value: null } } = rest;
     if ("error" in outcome) throw outcome.error;
     return outcome.value;
@@ -257,10 +285,6 @@ export class ConcurrentWaits implements WaitRules {
       const result = await watchingStored((announces) => rest(!announces, false), effect);
       request.tell = undefined;
       return result;
-    } catch (cause: unknown) {
-      const isPassedOn = request.isStopped !== true || this.interruption.reaches(request.slot);
-      if (cause instanceof Interrupted && isPassedOn) await this.interruption.decide();
-      throw cause;
     } finally {
       await turn?.begun;
       turn?.end();
@@ -275,7 +299,7 @@ export class ConcurrentWaits implements WaitRules {
       if (journal.get(sent) !== undefined) return;
       const later = new Later(this.#what.ref, this.#what.world);
       later.send(ObjectRef.parse(callee?.target ?? ""), INTERRUPT_FUNCTION, { key }, undefined);
-      await journal.add(sent, label, { kind: "started", note: "", json: "null" }, later.calls[0]);
+      await journal.add(sent, label, STARTED, later.calls[0]);
     };
     let sending: Promise<void> | undefined;
     return () => (sending ??= send());

@@ -6,7 +6,9 @@
 // tasks before any of them throws, so that a crash cannot pass it on to a compensation.
 //
 // The loser of a race would swallow the error, and a promise does not show that it has lost. But
-// the method has then gone on to newer tasks, so the older ones are told only after those.
+// the method has then gone on to newer tasks, so the older ones are told only after those. If a
+// loser may have gone on too, age tells nothing. Then every branch is stopped at its next task, and
+// all throw together.
 import { setImmediate } from "node:timers/promises";
 
 import { parseFields, textsOf } from "#api/workload/oaas/calls/json-fields.ts";
@@ -16,6 +18,7 @@ import { Interrupted, isOaaSError } from "../../errors.ts";
 import type { StepBody } from "../steps/bodies.ts";
 import type { Journal } from "../steps/journal.ts";
 import { RESERVED_PREFIX } from "../steps/options.ts";
+import type { Task } from "../steps/task.ts";
 import type { Inbox } from "./inbox.ts";
 
 const RECORD = `${RESERVED_PREFIX}interrupted`;
@@ -26,8 +29,12 @@ export interface OpenRequest {
   readonly isWait: boolean;
   /** The number of outcomes that the method had got when it made the request, or its step. */
   readonly epoch: number;
-  /** True for a new step or call that throws the pending interruption instead of running. */
-  readonly isRefused: boolean;
+  readonly task: Task;
+  /**
+   * True for a new step or call that throws the pending interruption instead of running. Also set
+   * when a running one has thrown it, and awaits the other branches.
+   */
+  isRefused: boolean;
   /** True for a step that may be a compensation, whose signal must not be aborted. */
   readonly isSpared: boolean;
   /** Passes the interruption on. Set when a child is stored, or a step takes its signal. */
@@ -44,6 +51,8 @@ interface Decision {
 export class Interruption {
   /** The open requests by slot. The owner adds and removes them. */
   readonly requests = new Map<string, OpenRequest>();
+  /** Whether the newest requests may be those of a lost branch. The owner sets and resets it. */
+  isForked = false;
   readonly #journal: Journal;
   readonly #inbox: Inbox;
   /** Read from the record, or set by `decide`. It never changes. */
@@ -64,12 +73,14 @@ export class Interruption {
   }
 
   /**
-   * Whether the method awaits one of its open waits. Those that are older than a child may have
-   * lost a race, and would then swallow the interruption.
+   * Whether the method itself would get the error of its open waits. Those that are older than a
+   * child may have lost a race, and would then swallow the interruption.
    */
   get isAtWait(): boolean {
     const newest = this.#newest;
-    return [...this.requests.values()].some(({ isWait, epoch }) => isWait && epoch === newest);
+    const all = [...this.requests.values()];
+    if (this.isForked) return all.every((one) => throwsAtOnce(one) || one.task.around);
+    return all.some(({ isWait, epoch }) => isWait && epoch === newest);
   }
 
   get #newest(): number {
@@ -80,13 +91,13 @@ export class Interruption {
   #reached(requests: readonly OpenRequest[]): readonly OpenRequest[] {
     const told = this.#decision?.told;
     if (told === undefined && this.pendingSinceMs === undefined) return [];
-    const oldest = this.isAtWait ? 0 : this.#newest;
+    const oldest = this.isForked || this.isAtWait ? 0 : this.#newest;
     return requests.filter(
       ({ slot, epoch, isSpared }) => !isSpared && (told?.includes(slot) ?? epoch >= oldest),
     );
   }
 
-  /** Whether this task must call `throw` instead of going on. */
+  /** Whether this task must throw `Interrupted` instead of going on. */
   hits(slot: string): boolean {
     return this.#decision?.thrown.includes(slot) ?? this.requests.get(slot)?.isRefused === true;
   }
@@ -97,20 +108,16 @@ export class Interruption {
     return request !== undefined && this.#reached([request]).length > 0;
   }
 
-  async throw(cause?: unknown): Promise<never> {
-    await this.decide();
-    throw cause instanceof Interrupted ? cause : new Interrupted();
-  }
-
   /** Tells the running steps and stored children. */
   async tell(): Promise<void> {
     const reached = this.#reached([...this.requests.values()]);
     await Promise.all(reached.map(async ({ tell }) => await tell?.()));
   }
 
-  /** Ends a pending interruption at the open requests. Resolves when they may throw it. */
+  /** Ends a pending interruption at the open requests, unless a branch has yet to be stopped. */
   async decide(): Promise<void> {
-    if (this.pendingSinceMs !== undefined) this.#deciding ??= this.#record();
+    const isReady = this.pendingSinceMs !== undefined && (!this.isForked || this.isAtWait);
+    if (isReady) this.#deciding ??= this.#record();
     await this.#deciding;
   }
 
@@ -128,7 +135,7 @@ export class Interruption {
       } catch (cause: unknown) {
         const isOwnError = isOaaSError(cause) && !(cause instanceof Interrupted);
         if (own?.interrupted.aborted !== true || isOwnError || context.signal.aborted) throw cause;
-        return await this.throw(cause);
+        throw cause instanceof Interrupted ? cause : new Interrupted();
       }
     };
   }
@@ -146,11 +153,13 @@ export class Interruption {
     // The other tasks of a Promise.all are requested meanwhile.
     await setImmediate();
     const slotsOf = (throws: boolean): readonly string[] =>
-      [...this.requests.values()]
-        .filter(({ isWait, isRefused }) => (isWait || isRefused) === throws)
-        .map(({ slot }) => slot);
+      [...this.requests].flatMap(([slot, one]) => (throwsAtOnce(one) === throws ? [slot] : []));
     this.#decision = { thrown: slotsOf(true), told: slotsOf(false) };
     const record = { kind: "started" as const, note: "", json: JSON.stringify(this.#decision) };
     await Promise.all([this.#journal.add(RECORD, "the interruption", record), this.tell()]);
   }
+}
+
+function throwsAtOnce({ isWait, isRefused }: OpenRequest): boolean {
+  return isWait || isRefused;
 }

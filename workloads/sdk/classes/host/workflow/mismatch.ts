@@ -1,29 +1,37 @@
-// Explains how the code differs from the records of a call, and which line mends that.
+// Explains how the code differs from the records of a call, and which line or command mends that.
+import { flagOf } from "#api/workload/oaas/calls/decisions.ts";
+import { CODE_CHANGED } from "#api/workload/oaas/calls/workflows.ts";
+
 import { isOaaSError } from "../../errors.ts";
+import { messageOf } from "../error-codec.ts";
 import { sourceOf } from "../failure.ts";
-import { isTwin, titleOf, type History, type PastTask } from "../steps/history.ts";
+import { isTwin, titleOf, type PastTask } from "../steps/history.ts";
 import { RESERVED_PREFIX } from "../steps/options.ts";
-import type { Task } from "../steps/task.ts";
+import { methodOf, type Task } from "../steps/task.ts";
+import type { Situation } from "./situation.ts";
 
 const NAMED_MAX = 3;
 const ACCEPT = "oaas calls retry --accept-code";
-const IF_UNCHANGED = "if the code is unchanged, put every pause, time and random value into a step";
+const BRANCHES = "{ the new code } else { the old code, if any }";
+const INTO_STEP = "put every pause, time and random value into a step";
 
 /** The error of an attempt whose code has not reached the recorded steps. */
 export class CodeChanged extends Error {
   /** The message without arguments, objects and errors, which the status of a package may show. */
   readonly mismatch: string;
 
-  constructor(message: string, mismatch: string, cause?: unknown) {
+  constructor(message: string, mismatch: string = message, cause?: unknown) {
     super(message, cause === undefined ? {} : { cause });
     this.mismatch = mismatch;
   }
 }
 
+/** The code that has written the records has not asked for them again. */
+export class Diverged extends CodeChanged {}
+
 /** Names a task without its object and argument. */
-export function nameOf({ callee, send, label }: Task): string {
-  if (callee !== undefined) return `the call of ${callee.method}`;
-  return send === undefined ? label : `the send of ${send.call?.fn}`;
+export function nameOf(task: Task): string {
+  return methodOf(task) ? `the ${task.send ? "send" : "call"} of ${methodOf(task)}` : task.label;
 }
 
 /** Names a task of an earlier attempt in the same way. */
@@ -34,117 +42,114 @@ export function pastNameOf(past: PastTask): string {
   return past.slot.startsWith(RESERVED_PREFIX) ? "a call or send" : JSON.stringify(past.slot);
 }
 
-/** Names a task with its line in the code, if that is known. */
-export function placedNameOf(task: Task): string {
-  const source = sourceOf([task.site]);
-  return source === undefined ? nameOf(task) : `${nameOf(task)} at ${source}`;
+/** Names a task as decisions do, with its line in the code if that is known. */
+export function placed(now: Situation, task: Task): string {
+  return [now.nameOf(task), sourceOf([task.site]) ?? []].flat().join(" at ");
 }
 
 /** The workflow has asked for a task that has no record, before it has reached the missing ones. */
-export function addedTask(method: string, task: Task, history: History): CodeChanged {
-  const missing = [...history.missing.values()];
-  const twin = missing.find((past) => isTwin(task, past));
+export function addedTask(now: Situation, task: Task): CodeChanged {
+  const twin = now.missing.find((past) => isTwin(task, past));
   // A new bug inside a `try` shows as the first task of its `catch`.
-  const source = sourceOf([task.site]) ?? "there";
-  const revert = `revert the edit if it should not get to ${source}`;
-  const branches = "{ the new code } else { the old code, if any }";
-  const fix = `${revert}, or write ${lineOf(task, history)} ${branches}`;
-  const rest = twin === undefined ? "" : ` (${argumentsOf(task, twin)})`;
-  const name = twin === undefined ? nameOf(task) : `${nameOf(task)} with another argument`;
-  const events = [`has come to ${task.label}${rest}`, `has come to ${name}`] as const;
+  const revert = `revert the edit if it should not get to ${sourceOf([task.site]) ?? "there"}`;
+  // A marker with the name of a step also serves the workflows that the new code has begun.
+  const marker = markerOf(now.history.freeMarker(methodOf(task) ?? task.slot));
   const risk = task.role === "step" ? ", which runs a renamed step a second time" : "";
-  return behind(method, events, missing, `${fix}, or use ${ACCEPT}${risk}`);
+  const fix = `${revert}, or write if (${marker}) ${BRANCHES}, or use ${ACCEPT}${risk}`;
+  return behind(now, eventsOf(task, twin), fix);
 }
 
 /** The workflow has come to the task at which it stopped, but has left out an effect before it. */
-export function removedTask(method: string, task: Task, missing: readonly PastTask[]): CodeChanged {
-  const marker = JSON.stringify(
-    `without ${missing[0]?.record.method ?? (missing[0]?.record.role ? missing[0].slot : "it")}`,
-  );
-  const line = `if (!(await changed(${marker})))`;
-  const fix = `keep the removed code inside ${line} { ... }, or use ${ACCEPT}`;
-  return behind(method, [`has come to ${task.label}`, `has come to ${nameOf(task)}`], missing, fix);
+export function removedTask(now: Situation, missing: readonly PastTask[]): CodeChanged {
+  const [[first], [task]] = [missing, now.held];
+  const name = first?.record.method ?? (first?.record.role ? first.slot : "it");
+  const fix = `keep the removed code inside if (!(${markerOf(`without ${name}`)})) { ... }`;
+  const events = task ? eventsOf(task) : ["has ended"];
+  return behind(now, events, `${fix}, or use ${ACCEPT}`, missing);
 }
 
-/** The workflow has ended before its records did. `event` says how, and may quote an error. */
-export function earlyEnd(
-  method: string,
-  event: string,
-  missing: readonly PastTask[],
-  cause: unknown,
-): CodeChanged {
-  const fix = 'write if (await changed("NAME")) { the new code } else { the old code, if any }';
-  if (cause === undefined || isOaaSError(cause)) {
-    return behind(method, [event, "has ended"], missing, `${fix}, or use ${ACCEPT}`, cause);
-  }
+/** `task` is the first added one, or else the last that the method has asked for. */
+export function otherPath(now: Situation, task: Task | undefined): Diverged {
+  const path = `has taken another path on unchanged code, to ${task ? placed(now, task) : "no task"}`;
+  return new Diverged(`${now.what.name} ${path}, instead of ${namesOf(now.missing)}: ${INTO_STEP}`);
+}
+
+/** The workflow has ended before its records did. `end` says how, or has what it has thrown. */
+export function earlyEnd(now: Situation, end: string | { readonly error: unknown }): CodeChanged {
+  const fix = `write if (${markerOf("NAME")}) ${BRANCHES}`;
+  const cause = typeof end === "string" ? undefined : end.error;
+  const event = typeof end === "string" ? end : `has thrown "${messageOf(cause)}"`;
+  if (cause === undefined || isOaaSError(cause))
+    return behind(now, [event, "has ended"], `${fix}, or use ${ACCEPT}`, now.missing, cause);
   const thrown = `has thrown an error at ${sourceOf([cause]) ?? "an unknown line"}`;
-  return behind(method, [event, thrown], missing, `correct or revert that code, or ${fix}`, cause);
+  return behind(now, [event, thrown], `correct or revert that code, or ${fix}`, now.missing, cause);
 }
 
 /** A call would take effect beside `twin`, which an earlier attempt has made. */
-export function changedArgument(method: string, task: Task, twin: PastTask): CodeChanged {
+export function changedArgument(now: Situation, task: Task, twin: PastTask): CodeChanged {
   const fix = `make the recorded call first, or give this one its result with ${ACCEPT}`;
-  const text = (name: string): string =>
-    `${method} has come to ${name}, and has not repeated the one with another argument: ${fix}`;
-  return new CodeChanged(text(`${task.label} (${argumentsOf(task, twin)})`), text(nameOf(task)));
+  return behind(now, eventsOf(task, twin), fix, [twin]);
 }
 
-/** The workflow has asked for a step that it had skipped at an earlier point. */
-export function movedStep(method: string, { label, slot }: Task): CodeChanged {
-  const marker = `changed(${JSON.stringify(`move ${slot}`)})`;
-  const fix =
-    `put the old place inside if (!(await ${marker})), ` +
-    `and the new one inside if (await ${marker}); or keep its result with ${ACCEPT}`;
-  const text = `${method} has come to ${label}, which has run before an earlier wait: ${fix}`;
-  return new CodeChanged(text, text);
+/** A finished step has left its place, and this later task or new step may repeat its effect. */
+export function movedStep(now: Situation, past: PastTask, by: Task | string): CodeChanged {
+  const [old, marker] = [pastNameOf(past), markerOf(`without ${past.slot}`)];
+  const next = typeof by === "string" ? `its new step ${JSON.stringify(by)}` : nameOf(by);
+  const text = `has run ${old} before an earlier wait, which ${next} may repeat`;
+  const fix = `keep the old place inside if (!(${marker})), and the new one inside if (${marker})`;
+  return new CodeChanged(`${now.what.name} ${text}: ${fix}; or use ${ACCEPT}`);
 }
 
-/** The method has lost a finished step and gained another, which may repeat its effect. */
-export function renamedStep(method: string, past: PastTask, successor: string): CodeChanged {
-  const [old, next] = [pastNameOf(past), JSON.stringify(successor)];
-  const marker = `changed(${JSON.stringify(`without ${past.slot}`)})`;
-  const fix =
-    `keep ${old} inside if (!(await ${marker})), and if ${next} replaces it, ` +
-    `put that inside if (await ${marker}); or let it run with ${ACCEPT}`;
-  const text = `${method} has lost the step ${old}, which its new step ${next} may repeat: ${fix}`;
-  return new CodeChanged(text, text);
+type Options = { readonly run?: readonly Task[] } & Partial<
+  Record<"skip" | "same", readonly PastTask[]>
+>;
+
+/** Only the operator knows which of these decisions is right. Earlier ones must be repeated. */
+export function undecided(now: Situation, task: Task, options: Options): CodeChanged {
+  const { history, what } = now;
+  const { skip = [], same = [], run = [] } = options;
+  const flags = [
+    ...skip.map((past) => `skip ${history.nameOf(past)}`),
+    ...same.slice(0, NAMED_MAX).map((past) => `same ${now.nameOf(task)}=${history.nameOf(past)}`),
+    ...run.slice(-NAMED_MAX).map((one) => `run ${now.nameOf(one)}`),
+  ];
+  const retry = `oaas calls retry ${what.ref.cls} --method ${what.name} --error ${CODE_CHANGED}`;
+  const command = [retry, ...now.named.map(flagOf), flags.map(flagOf).join(", or instead ")];
+  const text = `${what.name} has come to ${placed(now, task)}, and cannot tell which record it has`;
+  return new CodeChanged(`${text}: decide with ${command.join(" ")}`);
 }
 
 /** Describes the choice to run an added task. It may be a missing one under a new name. */
-export function lateRun(task: Task, missing: readonly PastTask[]): string {
-  const names = missing.slice(0, NAMED_MAX).map(pastNameOf).join(", ");
-  return `runs ${nameOf(task)} now, before it has reached ${names}`;
+export function lateRun({ isBehind, missing }: Situation, task: Task): string {
+  return `runs ${nameOf(task)} now${isBehind ? `, before it has reached ${namesOf(missing)}` : ""}`;
 }
 
-/** The paired call was an added one, because the method also makes the recorded one. */
-export function insertedCall(method: string, task: Task): CodeChanged {
-  const fix = `move the added call after the recorded one, or repeat that one with ${ACCEPT}`;
-  const text = `${method} has ${nameOf(task)} with both a new and the recorded argument: ${fix}`;
-  return new CodeChanged(text, text);
+/** What the method has done in full, and then by names only. */
+function eventsOf(task: Task, twin?: PastTask): readonly string[] {
+  const values =
+    twin && ` (its argument is ${task.argument}, and was ${twin.argument ?? "another"})`;
+  const other = twin === undefined ? "" : " with another argument";
+  return [`has come to ${task.label}${values ?? ""}`, `has come to ${nameOf(task)}${other}`];
 }
 
-/** `events` has what the method has done in full, and then by names only. */
 function behind(
-  method: string,
-  events: readonly [string, string],
-  missing: readonly PastTask[],
+  now: Situation,
+  events: readonly string[],
   fix: string,
+  missing = now.missing,
   cause?: unknown,
 ): CodeChanged {
-  const text = (event: string, name: (past: PastTask) => string): string => {
-    const names = missing.slice(0, NAMED_MAX).map(name).join(", ");
-    return `${method} ${event} before its earlier steps ${names}: ${fix}`;
-  };
-  const message = text(events[0], (past) => JSON.stringify(titleOf(past)));
-  return new CodeChanged(`${message}; ${IF_UNCHANGED}`, text(events[1], pastNameOf), cause);
+  const text = (event: string | undefined, names: string): string =>
+    `${now.what.name} ${event} before its earlier steps ${names}: ${fix}`;
+  const titles = namesOf(missing, (past) => JSON.stringify(titleOf(past)));
+  const message = `${text(events[0], titles)}; if the code is unchanged, ${INTO_STEP}`;
+  return new CodeChanged(message, text(events.at(-1), namesOf(missing)), cause);
 }
 
-/** A marker with the name of a step also serves the workflows that the new code has begun. */
-function lineOf({ slot, callee, send }: Task, history: History): string {
-  const marker = history.freeMarker(callee?.method ?? send?.call?.fn ?? slot);
-  return `if (await changed(${JSON.stringify(marker)}))`;
+function namesOf(tasks: readonly PastTask[], name = pastNameOf): string {
+  return tasks.slice(0, NAMED_MAX).map(name).join(", ");
 }
 
-function argumentsOf({ argument }: Task, past: PastTask): string {
-  return `its argument is ${argument}, and was ${past.argument ?? "another"}`;
+function markerOf(name: string): string {
+  return `await changed(${JSON.stringify(name)})`;
 }

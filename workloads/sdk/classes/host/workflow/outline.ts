@@ -6,9 +6,9 @@
 // one of the string that the arguments begin with. Text outside the method is not seen.
 import type { MethodCall } from "../method-call.ts";
 import { digestOf } from "../nested/keys.ts";
-import type { History, PastTask } from "../steps/history.ts";
+import type { Past, PastTask } from "../steps/history.ts";
 import type { Journal } from "../steps/journal.ts";
-import type { Task } from "../steps/task.ts";
+import { methodOf, type Task } from "../steps/task.ts";
 
 /** Matches a call. The last group is set if its string is only the beginning of a name. */
 const SITE = /\b(\w+)\s*\(\s*(?:(["'`])(.*?)(?:(\$\{|\2\s*\+)|\2))?/g;
@@ -27,7 +27,8 @@ interface Site {
 
 /** How the text has changed since a step was recorded. */
 interface Edit {
-  /** The codes of the vanished calls that named the step. */
+  /** The codes of all calls at that time, and of the vanished ones that named the step. */
+  readonly old: readonly string[];
   readonly lost: readonly string[];
   readonly gained: readonly Site[];
   readonly hasLostBranch: boolean;
@@ -57,7 +58,7 @@ export class Outline {
   }
 
   /** The name of a step that the method has gained while it lost this one, and has yet to run. */
-  successorOf(past: PastTask, history: History): string | undefined {
+  successorOf(past: PastTask, history: Past): string | undefined {
     const { lost, gained } = this.#editSince(past);
     return gained
       .filter(({ name }) => name !== "" && history.get(name) === undefined)
@@ -71,16 +72,32 @@ export class Outline {
   isOnlyRemoved(past: PastTask, next: readonly Task[]): boolean {
     const { lost, gained, hasLostBranch } = this.#editSince(past);
     if (hasLostBranch && next.length > 0) return false;
-    const isInText = ({ callee, send, slot }: Task): boolean => {
-      const names = namesOf(callee?.method ?? send?.call?.fn ?? slot);
+    const isInText = (task: Task): boolean => {
+      const names = namesOf(methodOf(task) ?? task.slot);
       return this.#sites.some((site) => names.includes(site.callee) || names.includes(site.name));
     };
-    return lost.length > 0 && gained.length === 0 && next.every(isInText);
+    const isLost = past.state === "finished" && lost.length > 0;
+    return isLost && gained.length === 0 && next.every(isInText);
+  }
+
+  /**
+   * Whether the method has lost this step, and has a call or send of this task's method at a later
+   * place than before. The function of the step may have called one of the same name.
+   */
+  mayReplace(past: PastTask, task: Task): boolean {
+    const { old, lost } = this.#editSince(past);
+    const codes = this.#sites.map(({ code }) => code);
+    const hash = hashOf(methodOf(task) ?? "");
+    const countAfter = (all: readonly string[], first: string): number =>
+      all.slice(all.indexOf(first) + 1).filter((one) => one.includes(hash)).length;
+    const hasGained = (first: string): boolean => countAfter(codes, first) > countAfter(old, first);
+    return lost.length > 0 && ["", ...codes].some(hasGained);
   }
 
   #editSince({ slot, record }: PastTask): Edit {
     const outline = record.role === "step" ? this.#recordedBy(record.revision) : undefined;
-    const left = [...(outline?.match(CODE) ?? [])];
+    const old = outline?.match(CODE) ?? [];
+    const left = [...old];
     const gained: Site[] = [];
     for (const site of this.#sites) {
       const at = left.indexOf(site.code);
@@ -89,7 +106,7 @@ export class Outline {
     }
     const hashes = namesOf(slot).map(hashOf);
     const lost = left.filter((code) => hashes.includes(code.slice(HASH_LENGTH)));
-    return { lost, gained, hasLostBranch: left.some((code) => code.startsWith(hashOf("if"))) };
+    return { old, lost, gained, hasLostBranch: left.some((code) => code.startsWith(hashOf("if"))) };
   }
 
   #recordedBy(revision: string | undefined): string | undefined {

@@ -1,6 +1,6 @@
 // A rest is a task that only the leader's news can move on: a sleep, a condition, or a child that
 // its target has stored. This file decides which rests are over, and in what order.
-import { endMarkOf, startMarkOf } from "#api/workload/oaas/calls/marks.ts";
+import { endMarkOf, startMarkOf, type Mark } from "#api/workload/oaas/calls/marks.ts";
 import { stepTitleOf } from "#api/workload/oaas/calls/step-records.ts";
 import type { News, OpenWaits, Suspension, WaitStart } from "#api/workload/oaas/calls/workflows.ts";
 import { pollMsOf, WAIT_MS_MAX } from "#api/workload/oaas/calls/workflows.ts";
@@ -12,7 +12,8 @@ import type { Checked } from "./wait-rules.ts";
 /** One task that waits. */
 export interface Rest {
   readonly task: Task;
-  readonly start: WaitStart;
+  /** Absent for a task that an interruption has stopped, which awaits the other branches. */
+  readonly start?: WaitStart;
   /** The condition of an `until`. */
   readonly check?: (() => Promise<Checked>) | undefined;
   /** Set by each check: the news after which it began, and the version that it has seen. */
@@ -53,7 +54,7 @@ export function dueOf(rests: readonly Rest[], inbox: Inbox, isIdle: boolean): re
 
 function dueWait(rest: Rest, inbox: Inbox): Due | undefined {
   if (rest.outcome !== undefined) return { rest, cause: "condition", atMs: 0 };
-  const atMs = inbox.mark(startMarkOf(rest.start.name))?.untilMs ?? Infinity;
+  const atMs = markOf(rest, inbox)?.untilMs ?? Infinity;
   return atMs <= inbox.news.nowMs ? { rest, cause: "deadline", atMs } : undefined;
 }
 
@@ -67,10 +68,14 @@ function dueChild(rest: Rest, child: RestingChild, inbox: Inbox, isIdle: boolean
   return isDue ? { rest, cause: "poll", atMs: 0 } : undefined;
 }
 
-function pauseMsOf({ start, child }: Rest, inbox: Inbox): number {
-  if (!start.isPolled) return WAIT_MS_MAX;
-  const askedAtMs = child?.askedAtMs ?? 0;
-  return pollMsOf(askedAtMs - (inbox.mark(startMarkOf(start.name))?.atMs ?? askedAtMs));
+function pauseMsOf(rest: Rest, inbox: Inbox): number {
+  if (rest.start?.isPolled !== true) return WAIT_MS_MAX;
+  const askedAtMs = rest.child?.askedAtMs ?? 0;
+  return pollMsOf(askedAtMs - (markOf(rest, inbox)?.atMs ?? askedAtMs));
+}
+
+function markOf({ start }: Rest, inbox: Inbox): Mark | undefined {
+  return start && inbox.mark(startMarkOf(start.name));
 }
 
 /** Describes the rests to the leader, under the name of the newest one of the deciding kind. */
@@ -79,21 +84,23 @@ export function suspensionOf(
   inbox: Inbox,
   attempt: Pick<OpenWaits, "hasAsked" | "revision">,
 ): Suspension {
-  const markOf = ({ start }: Rest) => inbox.mark(startMarkOf(start.name));
   const conditions = rests.filter(({ check }) => check !== undefined);
-  const named = conditions.at(-1) ?? rests.findLast(({ child }) => !child) ?? rests[0];
-  const deadlines = rests.map((rest) => markOf(rest)?.untilMs ?? 0).filter((atMs) => atMs > 0);
+  const named =
+    conditions.at(-1) ??
+    rests.findLast(({ child, start }) => start && !child) ??
+    rests.find(({ start }) => start);
+  const deadlines = rests.map((rest) => markOf(rest, inbox)?.untilMs ?? 0).filter(Boolean);
   const versions = new Set(conditions.map(({ checked }) => checked?.version ?? 0));
-  const unmarked = rests.filter((rest) => markOf(rest)?.isPolled !== rest.start.isPolled);
+  const unmarked = rests.filter((rest) => markOf(rest, inbox)?.isPolled !== rest.start?.isPolled);
   return {
-    kind: named?.start.kind ?? "call",
+    kind: named?.start?.kind ?? "call",
     name: named === undefined ? "" : stepTitleOf(named.task.slot, named.task.callee),
     atMs: deadlines.length === 0 ? 0 : Math.min(...deadlines),
     afterMs: Math.min(WAIT_MS_MAX, ...rests.map((rest) => pauseMsOf(rest, inbox))),
     // If the conditions have seen several versions, one that no object has causes another check.
     version: versions.size > 1 ? Number.MAX_SAFE_INTEGER : Math.max(0, ...versions),
     open: {
-      starts: unmarked.map(({ start }) => start),
+      starts: unmarked.flatMap(({ start }) => start ?? []),
       notices: inbox.news.notices,
       hasChildren: rests.some(({ child }) => child !== undefined),
       ...attempt,

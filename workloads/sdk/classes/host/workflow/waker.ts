@@ -191,7 +191,8 @@ export class Waker {
       ({ cause, atMs }) => !throws || cause !== "deadline" || atMs <= pendingSinceMs,
     );
     for (const one of earlier) this.#wake(one);
-    for (const rest of rests) if (interruption.hits(rest.task.slot)) this.#wake({ rest });
+    const hit = rests.filter(({ task }) => interruption.hits(task.slot));
+    if (pendingSinceMs === Infinity) for (const rest of hit) this.#wake({ rest });
     if (throws && earlier.length === 0) {
       await interruption.decide();
       this.changed();

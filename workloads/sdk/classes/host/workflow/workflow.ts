@@ -19,6 +19,7 @@ import type { Steps } from "../steps/steps.ts";
 import type { TaskGate } from "../steps/task.ts";
 import { ConcurrentWaits } from "./concurrent-waits.ts";
 import { Markers } from "./markers.ts";
+import { earlyEnd } from "./mismatch.ts";
 import type { Replay } from "./replay.ts";
 import { SerialWaits } from "./serial-waits.ts";
 import type { Checked, WaitRules } from "./wait-rules.ts";
@@ -119,8 +120,10 @@ export class Workflow implements WorkflowBinding, TaskGate {
   /** During a replay the fault is that of new code, which must not end the calls of the old one. */
   refuse(message: string): never {
     const error = new Error(message);
-    if (this.replay.isBehind) this.replay.park(`has failed with "${message}"`);
-    else this.#parts.run.abandon(error, "fatal");
+    const { run, steps } = this.#parts;
+    const { now } = steps.replay;
+    if (now.isBehind) run.abandon(earlyEnd(now, `has failed with "${message}"`));
+    else run.abandon(error, "fatal");
     throw error;
   }
 

@@ -1,0 +1,278 @@
+// The decisions of a replay, as pure functions of a `Situation`. testdata/ has an example of each.
+//
+// The code that wrote a workflow's records asks for all of them, and for its open waits and calls,
+// without needing a new result. So every effect is held until this attempt has done the same. If
+// the method comes to rest before that, its code has changed. The rules then make a choice that
+// cannot repeat an effect, or one that an operator has accepted, or else they park the call.
+//
+// A durable method and the function of a step may take another path in each attempt. There a new
+// call is held only while other code has made an unreached one to the same method and object.
+import { isOaaSError } from "../../errors.ts";
+import { isEqual, isTwin, NEVER, titleOf, type PastTask } from "../steps/history.ts";
+import { RESERVED_PREFIX } from "../steps/options.ts";
+import { isWait, type Task } from "../steps/task.ts";
+import * as why from "./mismatch.ts";
+import type { Asked, Situation } from "./situation.ts";
+
+/** Changed code is stuck if no concurrent branch has asked for a task for this long. */
+const STUCK_MS = 1_000;
+/** Unchanged code is first parked after this long. Each retry waits four times as long. */
+const DIVERGED_MS = 3_000;
+
+/**
+ * - passed: a marker is false, because the workflow has passed it.
+ * - probe: find out whether a call is readonly.
+ * - run, insert: a task starts although records are missing. `insert` also holds in later attempts.
+ * - paired: a task uses the records and the key of `past`.
+ * - skip: the code no longer has `past`, whose record answers no task after the result `before`.
+ * - release: the method gets the result that is held.
+ * - end: a check has found no mismatch.
+ * - note: only tells the operator something, as any decision may.
+ */
+export type Decision = { readonly note?: string } & (
+  | { readonly kind: "passed" | "probe" | "run" | "insert"; readonly task: Asked }
+  | { readonly kind: "paired"; readonly task: Asked; readonly past: PastTask }
+  | { readonly kind: "skip"; readonly past: PastTask; readonly before: number }
+  | { readonly kind: "release" | "end" | "note" }
+);
+/** An error parks the call. Undefined means that a rule does not apply. */
+export type Ruling = readonly Decision[] | why.CodeChanged | undefined;
+
+/** Whether a task without a result must wait for a decision. */
+export function mustHold(now: Situation, task: Task): boolean {
+  if (task.around === undefined && now.isBehind) return true;
+  return writesLike(now, task).length > 0 || replacedBy(now, task) !== undefined;
+}
+
+/**
+ * Whether a recorded result is kept back while an earlier one is missing: that of a wait, where
+ * removed steps are skipped, and any other while an added task could lose its branch a race.
+ */
+export function isEarly(now: Situation, number: number): boolean {
+  const [first] = now.history.missing.values();
+  const isAhead = now.isBehind && number > Math.max(first?.number ?? 0, now.place, now.released);
+  return isAhead && (now.waits.includes(number) || now.late.size > 0 || now.added.length > 0);
+}
+
+/** Whether the operator has named this very call as an added one, ahead of an equal call's place. */
+export function isAddedBefore(now: Situation, task: Task): boolean {
+  const isAhead = now.accepts && now.place < (now.history.get(task.slot)?.place ?? 0);
+  return isAhead && now.named.includes(`run ${now.nameOf(task)}`);
+}
+
+/** Before the method starts: skips the records that the operator has named. */
+export function decideAtStart(now: Situation): Ruling {
+  const named = now.accepts ? now.history.unreached().filter((it) => now.isNamed("skip", it)) : [];
+  return named.flatMap((past) => skip([past], Math.min(past.place + 1, NEVER - 1)));
+}
+
+/** When the method asks for a task, before that gets a record. */
+export function decideOnRequest(now: Situation, task: Asked): Ruling {
+  const { history } = now;
+  const [own, pair] = [history.get(task.own), history.pairOf(task.own)];
+  if (own && !pair && task.role !== "changed" && history.isSkippedAt(task.own, now.place))
+    return now.accepts ? paired(now, task, own) : why.movedStep(now, own, task);
+  const mayBePaired = history.hasPairs || now.named.length > 0;
+  if (own || !mayBePaired || history.isInserted(task.own)) return undefined;
+  // A call with the argument of a paired record shows that the paired call may be an added one.
+  const rival = [...now.asked.values()].find(
+    (one) => one.wait === now.wait && isEqual(one.slot, task.own) && !isEqual(one.own, task.own),
+  );
+  if (now.isNamed("run", task)) return (pair ?? rival) ? insert(now, task) : undefined;
+  if (pair !== undefined) return undefined;
+  const past = history
+    .unreached()
+    .filter((one) => (task.role === "step" ? one.record.role === "step" : isTwin(task, one)))
+    .find((one) => now.isNamed("same", task, one));
+  if (past !== undefined) return paired(now, task, past);
+  return rival && why.undecided(now, task, { run: [rival, task] });
+}
+
+/**
+ * When nothing has run for `idleMs` while something is held. Unchanged code may pause in one branch
+ * for up to `pauseMsMax`.
+ */
+export function decideAtRest(now: Situation, idleMs: number, pauseMsMax: number): Ruling {
+  const { heldResult: result, history } = now;
+  const [added] = now.added;
+  if (idleMs >= STUCK_MS && hasLeftSleeps(now)) return skip(now.missing, NEVER);
+  // A check does not wait for a slow branch, because it looks only for edits.
+  if (isUnchanged(now) && now.what.call.terms?.isCheck === true) return [{ kind: "end" }];
+  if (isUnchanged(now) && idleMs < pauseMsMax) {
+    const isOverdue = !now.accepts && idleMs >= DIVERGED_MS * 4 ** history.divergences;
+    return isOverdue ? why.otherPath(now, added ?? [...now.asked.values()].at(-1)) : undefined;
+  }
+  // Only the first choice takes a second. One for each record would outlast the attempt.
+  const hasChosen = now.notes.size > 0 || now.released > 0;
+  const quick = passHarmless(now) ?? (hasChosen ? acceptPair(now) : undefined);
+  if (quick || (idleMs < STUCK_MS && !(hasChosen && result !== undefined))) return quick;
+  if (added === undefined || isBeforeWait(now) || isReverted(now))
+    return doubtRemoved(now) ?? skipRemoved(now);
+  if (result !== undefined && !(now.accepts && now.waits.includes(result)))
+    return acceptPair(now) ?? [{ kind: "release" }];
+  return doubtRemoved(now) ?? acceptPair(now) ?? acceptAdded(now, added) ?? parkAt(now, added);
+}
+
+/**
+ * When only a late task is open, which may be a child that waits for a held branch. Nothing is
+ * skipped, because the missing tasks may come after the late one.
+ */
+export function decideBesideLate(now: Situation): Ruling {
+  const [added] = now.added;
+  const task = [...now.held].find(({ slot }) => now.history.isBegun(slot));
+  const inserted = added && now.what.call.terms?.seed ? acceptAdded(now, added) : undefined;
+  const choice = passHarmless(now) ?? acceptPair(now) ?? inserted;
+  if (choice || now.heldResult !== undefined) return choice ?? [{ kind: "release" }];
+  return task ? [{ kind: "run", task }] : added && parkAt(now, added);
+}
+
+/** When the method has ended before its records did. */
+export function decideAtEnd(now: Situation, thrown?: { readonly error: unknown }): Ruling {
+  const mayEnd = thrown ? now.accepts && isOaaSError(thrown.error) : now.accepts || isReverted(now);
+  if (mayEnd || hasLeftSleeps(now)) return doubtRemoved(now) ?? skip(now.missing, NEVER);
+  return why.earlyEnd(now, thrown ?? "has returned");
+}
+
+/** Lets the first added task pass that has no effect: a marker, or a readonly call. */
+function passHarmless(now: Situation): Ruling {
+  const task = now.added
+    .filter(({ slot }) => !now.isBehind || !now.history.followsEqual(slot))
+    .find(({ role, isReadonly, call }) => role === "changed" || (isReadonly ?? call));
+  return task && [{ kind: task.call ? (task.isReadonly ? "run" : "probe") : "passed", task }];
+}
+
+/**
+ * Skips finished tasks. The method has come to a wait or an open task, and asks for nothing new,
+ * so they were removed and not renamed, unless the outline shows a successor.
+ */
+function skipRemoved(now: Situation): Ruling {
+  const { history, heldResult: result } = now;
+  const removed = now.missing.filter(({ number }) => result === undefined || number < result);
+  const before = result ?? history.lastNumber + 1;
+  const effects = removed.filter((it) => it.state !== "finished" || history.followsEqual(it.slot));
+  if (effects.length > 0 || now.hasEnded) {
+    // Without a wait in between, an equal call that comes later is the same one in another order.
+    const isAtWait = result !== undefined || [...now.held].some(isWait);
+    if (now.accepts) return skip(removed, isAtWait ? before : NEVER);
+    if (result !== undefined) return [{ kind: "release" }];
+    return now.hasEnded ? why.earlyEnd(now, "has ended") : why.removedTask(now, effects);
+  }
+  const notes: Decision[] = [];
+  for (const past of removed) {
+    const next = now.outline.successorOf(past, history);
+    if (next === undefined) continue;
+    const isAllowed = now.named.length === 0 || now.named.includes(`run ${next}`);
+    if (!now.accepts || !isAllowed) return why.movedStep(now, past, next);
+    notes.push({ kind: "note", note: `takes "${next}" for a new step, which will run` });
+  }
+  return [...notes, ...skip(removed, before)];
+}
+
+/** Equal calls are only numbered. One that comes after its record's place may own a later one. */
+function doubtRemoved(now: Situation): Ruling {
+  for (const task of now.accepts ? now.asked.values() : []) {
+    const past = task.call && now.history.get(task.slot);
+    const left =
+      past && task.place > past.place && now.missing.find((it) => isEqual(it.slot, task.slot));
+    if (left) return why.undecided(now, task, { skip: [past, left] });
+  }
+  return undefined;
+}
+
+/** Pairs an added call or send with a record, if each is the only one that fits the other. */
+function acceptPair(now: Situation): Ruling {
+  const added = now.accepts ? now.added.filter((task) => !now.isNamed("run", task)) : [];
+  for (const task of added) {
+    const [past, other] = twinsOf(now, task);
+    if (past && !other && added.every((one) => one === task || !isTwin(one, past)))
+      return paired(now, task, past);
+  }
+  return undefined;
+}
+
+/**
+ * Runs an added task, unless it may own a record, also one that an equal call has got before its
+ * place. An acceptance that names decisions runs only named tasks, so that a typo repeats nothing.
+ */
+function acceptAdded(now: Situation, task: Asked): Ruling {
+  // Without a seed, the key of an open call takes no other argument, so it cannot be paired.
+  const start = `start of ${task.callee?.method} on ${task.callee?.target}`;
+  if (!now.accepts || now.missing.some((past) => titleOf(past) === start)) return undefined;
+  const same = twinsOf(now, task);
+  const early = [...now.asked.values()]
+    .filter(({ slot, call }) => call && isEqual(slot, task.slot))
+    .filter(({ slot, place }) => place < (now.history.get(slot)?.place ?? 0));
+  if (same.length + early.length + now.named.length > 0 && !now.isNamed("run", task))
+    return why.undecided(now, task, { same, run: [...early, task] });
+  if (!isWait(task) || now.late.size > 0) return insert(now, task);
+  // The attempts after a wait are not accepted, so they must find nothing missing.
+  return [{ kind: "note", note: why.lateRun(now, task) }, ...skip(now.missing, NEVER)];
+}
+
+function parkAt(now: Situation, task: Asked): Ruling {
+  const [twin] = now.isBehind ? [] : writesLike(now, task);
+  if (twin !== undefined) return why.changedArgument(now, task, twin);
+  const step = replacedBy(now, task);
+  return step ? why.movedStep(now, step, task) : why.addedTask(now, task);
+}
+
+/** The records that a call or send could stand for. No recorded wait lies between them. */
+function twinsOf(now: Situation, task: Task): readonly PastTask[] {
+  if (task.around !== undefined || !now.isBehind) return writesLike(now, task);
+  // The records of older runners do not tell a step from a wait.
+  const waits = now.missing
+    .filter(({ slot, record }) => record.role !== "step" && !slot.startsWith(RESERVED_PREFIX))
+    .map(({ number }) => number);
+  const next = Math.min(...[...now.waits, ...waits].filter((number) => number > now.wait));
+  return now.missing.filter((it) => it.number >= now.wait && it.number < next && isTwin(task, it));
+}
+
+/** The unreached calls or sends of other code to the method and object of this new one. */
+function writesLike({ history }: Situation, task: Task): readonly PastTask[] {
+  if (task.role !== undefined || history.isBegun(task.slot)) return [];
+  return history.guardedWrites().filter((past) => isTwin(task, past));
+}
+
+/** A skipped step whose effect this new call or send may repeat. */
+function replacedBy({ history, outline }: Situation, task: Task): PastTask | undefined {
+  if (task.role !== undefined || history.isBegun(task.slot)) return undefined;
+  return [...history.skipped.values()].find((past) => outline.mayReplace(past, task));
+}
+
+/**
+ * Whether only a wait is new, and the method is past the place of every missing step. The last
+ * attempt was then cut off just before that wait.
+ */
+function isBeforeWait({ heldResult, held, missing, place }: Situation): boolean {
+  const isPassed = ({ state, record, number }: PastTask): boolean =>
+    state === "finished" && record.role === "step" && number < place;
+  return heldResult === undefined && [...held].every(isWait) && missing.every(isPassed);
+}
+
+/** Whether the text of the method shows that all missing tasks are steps without a successor. */
+function isReverted({ isBehind, heldResult, missing, added, outline }: Situation): boolean {
+  const isRemoved = (past: PastTask): boolean => outline.isOnlyRemoved(past, added);
+  return isBehind && heldResult === undefined && missing.every(isRemoved);
+}
+
+function isUnchanged({ isBehind, missing, history }: Situation): boolean {
+  return isBehind && missing.every((past) => history.isOfThisCode(past));
+}
+
+/** Unchanged code leaves a sleep out when its time has passed: `if (at > Date.now())`. */
+function hasLeftSleeps(now: Situation): boolean {
+  return isUnchanged(now) && now.missing.every(({ record }) => record.role === "sleep");
+}
+
+function skip(all: readonly PastTask[], before: number): readonly Decision[] {
+  return all.map((past) => ({ kind: "skip", past, before, note: `skips ${why.pastNameOf(past)}` }));
+}
+
+function paired(now: Situation, task: Asked, past: PastTask): Ruling {
+  const note = `gives ${why.placed(now, task)} the result of the recorded ${now.history.nameOf(past)}`;
+  return [{ kind: "paired", task, past, note }];
+}
+
+function insert(now: Situation, task: Asked): Ruling {
+  return [{ kind: "insert", task, note: why.lateRun(now, task) }];
+}
