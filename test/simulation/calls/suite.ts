@@ -27,16 +27,18 @@ const SHARES = {
   workflows: [10, 15, 30, 35, 50, 55, 70, 75, 90, 95],
   indexes: [2, 22, 42, 62, 82],
   crashes: [18, 38, 58, 78, 98],
-  branches: [12, 32, 52, 72, 92],
-  edits: [8, 28, 45, 59, 68, 88, 99],
-  interruptions: [25, 65, 77],
+  branches: [12, 52, 92],
+  edits: [8, 28, 45, 88, 99],
+  doubts: [32, 59, 68],
+  interruptions: [25, 65],
+  losers: [72, 77],
   backups: [17, 27, 57, 67, 87, 97],
   replacements: [13, 63],
   erasures: [33, 83],
   overload: [7, 19, 31, 56, 79],
 };
 /** The stories that need the features of this tree. */
-const OWN_STORIES = ["workflows", "indexes", "replacements", "erasures", "overload"];
+const OWN_STORIES = ["workflows", "indexes", "replacements", "erasures", "overload", "doubts", "losers"];
 /** Faults with a lower minimum per thousand seeds. Most stories leave out `cancel`. */
 const RARE_FAULTS: Readonly<Record<string, number>> = { "clock-restart": 15, cancel: 35 };
 const products = new Map<string, Product>();

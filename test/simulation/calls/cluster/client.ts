@@ -164,9 +164,10 @@ export class Client {
     return pending;
   }
 
-  /** `oaas calls retry --accept-code`. */
-  async acceptCode(clsId: string, { id: callId, objectId }: StoredCall): Promise<void> {
-    await this.#callsOf(clsId).retryCall({ clsId, objectId, callId, acceptsCode: true }, CALL);
+  /** `oaas calls retry --accept-code`, or with `--skip`, `--run` and `--same`. */
+  async acceptCode(clsId: string, call: StoredCall, decisions: string[]): Promise<void> {
+    const request = { clsId, objectId: call.objectId, callId: call.id, decisions };
+    await this.#callsOf(clsId).retryCall({ ...request, acceptsCode: decisions.length === 0 }, CALL);
   }
 
   /** `oaas calls interrupt`. */

@@ -10,6 +10,7 @@ import { machine } from "../machine/globals.ts";
 import type { History } from "../program/history.ts";
 import { withAnswerTimes, type Stage } from "../program/interpreter.ts";
 import { isUpgrade, type Call } from "../program/plan.ts";
+import { decisionsFor } from "./decisions.ts";
 import { scriptClassOf } from "./interpreter.ts";
 import { scriptViolationsOf } from "./invariants.ts";
 import { INTERRUPTED, nameOf, Observations, pathOf, signalOf, type Visit } from "./observations.ts";
@@ -66,7 +67,11 @@ export class ScriptDirector {
         this.#verdicts.watch(product, withAnswerTimes(handlers), versionOf()),
       classOf: (product, index) => {
         const code = { version: versionOf(), script: scripts[versionOf()] ?? [] };
-        return scriptClassOf({ ...code, product, stage, seen: this.#seen, onVisit }, index);
+        const { hasText } = plan;
+        return scriptClassOf(
+          { ...code, product, stage, seen: this.#seen, onVisit, hasText },
+          index,
+        );
       },
     };
     const log = loggerOf(showsLogs ? (line) => history.note(line) : undefined);
@@ -78,7 +83,7 @@ export class ScriptDirector {
   /** Brings all calls to their ends, and checks what is stored. */
   async direct(): Promise<void> {
     const history = this.#history;
-    const { script, deploys, interrupts } = this.#plan;
+    const { script, deploys, interrupts, method } = this.#plan;
     history.note(`CODE ${describeScript(script)}`);
     await this.#cluster.ready();
     this.#start();
@@ -104,6 +109,9 @@ export class ScriptDirector {
       );
       const failedStep = /planned failure of (\S+) \(not retried/.exec(String(error))?.[1];
       if (handled.some((one) => one.kind === "step" && one.name === failedStep)) continue;
+      // A durable method that has lost a recorded call succeeds, and leaves a letter about that.
+      const hasLostCall = method === "job" && deploys[0]?.edit === "add twin";
+      if (hasLostCall && String(error).includes("did not reach the recorded steps")) continue;
       history.problems.push(`progress: ${path} has a dead letter: ${error}`);
     }
   }
@@ -118,9 +126,11 @@ export class ScriptDirector {
       if (pending.length === 0) return;
       if (parked.length === 0) await this.#advance(pending);
       for (const { path, clsId, call } of parked) {
-        this.#history.note(`client accepts the code for ${path}: ${call.lastError?.message}`);
+        const { message = "" } = call.lastError ?? {};
+        const decisions = decisionsFor(message, path, this.#history);
+        this.#history.note(`client accepts the code for ${path} [${decisions}]: ${message}`);
         this.#seen.accepted.add(path);
-        await orFailure(this.#client.acceptCode(clsId, call));
+        await orFailure(this.#client.acceptCode(clsId, call, decisions));
       }
     }
     const left = await this.#rest();

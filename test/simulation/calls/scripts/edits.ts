@@ -19,7 +19,18 @@ const WORKFLOW_EDITS = [
   "reuse name",
 ] as const;
 const DURABLE_EDITS = ["reorder keys", "extend argument"] as const;
-type Edit = (typeof WORKFLOW_EDITS)[number];
+/** The edits after which a record may fit another task, or a task may repeat a removed one. */
+const DOUBTFUL_EDITS = [
+  "add twin",
+  "add twin",
+  "add equal call",
+  "remove call",
+  "extend argument",
+  "rename and move step",
+  "move step into call",
+] as const;
+const DOUBTFUL_DURABLE_EDITS = ["add twin", "extend argument"] as const;
+type Edit = (typeof WORKFLOW_EDITS | typeof DOUBTFUL_EDITS)[number];
 
 /** Writes the new code of one place, given the new and the old statements. */
 type Wrap = (next: Script, old: Script) => Script;
@@ -29,31 +40,31 @@ const unmarked: Wrap = (next) => next;
 export function deploysOf(
   author: Author,
   { script, method }: Pick<ScriptPlan, "script" | "method">,
+  isDoubtful: boolean,
 ): readonly Deploy[] {
   const isFlow = method === "flow";
-  const edits: readonly Edit[] = isFlow ? WORKFLOW_EDITS : DURABLE_EDITS;
+  const [ofFlows, ofJobs] = isDoubtful
+    ? [DOUBTFUL_EDITS, DOUBTFUL_DURABLE_EDITS]
+    : [WORKFLOW_EDITS, DURABLE_EDITS];
+  const edits: readonly Edit[] = isFlow ? ofFlows : ofJobs;
   const edit = author.pick(edits.filter((one) => placesOf(script, one).length > 0));
   const place = author.pick(placesOf(script, edit));
-  const added = additionOf(author, edit);
+  const added = additionOf(author, edit, place);
   // The marker has the name of the step that it guards.
   const marked: Wrap = (...branches) => [{ kind: "changed", id: -added.id, branches }];
   const write = (wrap: Wrap): Script => edited(script, { edit, place, added, wrap });
   const when = isFlow ? author.pick(["rest", "rest", "busy", "mixed"]) : "busy";
   const isAtRest = when === "rest";
   const needsNoCare = edit === "reorder keys" || edit === "add read";
-  const isMarked = isFlow && !needsNoCare && edit !== "reuse name" && author.chance(0.35);
+  const isMarked =
+    isFlow && !needsNoCare && edit !== "reuse name" && !isDoubtful && author.chance(0.35);
   const first: Deploy = {
     edit: isMarked ? `${edit}, marked` : edit,
     script: write(isMarked ? marked : unmarked),
     when,
     isSafe: needsNoCare || isMarked || (edit === "remove step" && isAtRest),
   };
-  // To --accept-code, a call that is added before an unfinished one of the same method and object
-  // is that one with another argument. So the last deploy adds one only where all have finished.
-  const mayBeOpen = !isAtRest || added.kind === "child";
-  const mustRevert = !first.isSafe && mayBeOpen && hasTwin(script, added);
-  if (author.chance(0.35) && !mustRevert) return [first];
-  if (edit === "remove call" && hasTwin(script, place)) return [first];
+  if (author.chance(0.35)) return [first];
   const isAddedStep = edit === "add step" && !isMarked && isAtRest;
   if (isAddedStep && author.chance(0.4)) {
     return [first, { edit: "mark", script: write(marked), when, isSafe: true }];
@@ -62,14 +73,11 @@ export function deploysOf(
   return [first, { edit: "revert", script, when, isSafe }];
 }
 
-function hasTwin(script: Script, task: Statement): boolean {
-  if (!("item" in task)) return false;
-  return statementsOf(script).some(
-    (one) => one !== task && "item" in one && one.kind === task.kind && one.object === task.object,
-  );
-}
-
-function additionOf(author: Author, edit: Edit): Statement {
+function additionOf(author: Author, edit: Edit, place: Statement): Statement {
+  if (edit === "add equal call") return { ...place, id: author.nextId() };
+  if (edit === "add twin" && place.kind !== "child" && "item" in place)
+    return { ...author.call(place.kind), object: place.object };
+  if (edit === "move step into call") return { ...author.call(), replaces: place.id };
   if (edit === "add read") return author.call("read");
   if (edit === "add child") return author.child([author.call(), author.longWait()]);
   if (edit !== "add call") return author.step();
@@ -96,12 +104,21 @@ function placesOf(script: Script, edit: Edit): readonly Statement[] {
       return calm.filter(({ kind }) => kind === "step");
     case "remove call":
       return calm.filter(isWriting);
+    case "add twin":
+      return calm.filter((one) => isWriting(one) && one.kind !== "child");
+    case "add equal call":
+      return script.filter(({ kind }) => kind === "ordinary" || kind === "durable");
     case "rename step":
       return all.filter(({ kind }) => kind === "step");
     case "rename wait":
       return all.filter((one) => "signal" in one);
     case "reuse name":
       return script.filter(({ kind }) => kind === "step");
+    case "rename and move step":
+    case "move step into call":
+      return script
+        .slice(0, script.findIndex((one) => "signal" in one) + 1)
+        .filter(({ kind }) => kind === "step");
   }
 }
 
@@ -132,6 +149,7 @@ function edited(
     case "add step":
     case "add call":
     case "add child":
+    case "add twin":
       return at([...wrap([added], []), place]);
     case "remove step":
     case "remove call":
@@ -141,6 +159,12 @@ function edited(
       return at(wrap([named(place, `renamed-${place.id}`)], [place]));
     case "reuse name":
       return [...at([]), named(added, String(place.id))];
+    case "add equal call":
+      return [added, ...script];
+    case "rename and move step":
+      return [...at([]), named(place, `renamed-${place.id}`)];
+    case "move step into call":
+      return [...at([]), added];
   }
 }
 

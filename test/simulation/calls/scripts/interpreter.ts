@@ -9,7 +9,7 @@ import { addressOf } from "../program/plan.ts";
 import type { Attempt, Observations, Visit } from "./observations.ts";
 import { INTERRUPTED, signalOf, TIMED_OUT } from "./observations.ts";
 import type { CallTask, ChildTask, Group, Script, Statement, StepTask } from "./script.ts";
-import { statementsOf, type WaitTask } from "./script.ts";
+import { statementsOf, textOf, type WaitTask } from "./script.ts";
 import { checkedRead, isChecked } from "./verdicts.ts";
 
 const REFUSED = "refused";
@@ -21,6 +21,7 @@ export interface Setting {
   readonly seen: Observations;
   readonly script: Script;
   readonly version: number;
+  readonly hasText: boolean;
   readonly onVisit: (visit: Visit) => void;
 }
 
@@ -45,6 +46,9 @@ export function scriptClassOf(setting: Setting, index: number): new () => Self {
       return new Execution(setting, this, index, argument).complete();
     }
   }
+  const toString = (): string => textOf(setting.script);
+  if (setting.hasText)
+    Object.assign(Reflect.get(ScriptInterpreter.prototype, "flow"), { toString });
   product.expose(ScriptInterpreter, {
     flow: { timeout: METHOD_MS, workflow: true },
     job: { timeout: METHOD_MS, durable: true },

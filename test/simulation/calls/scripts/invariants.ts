@@ -73,6 +73,8 @@ function skips({ plan, seen, path, statement, visits }: Course): string | undefi
   // Otherwise it is unknown which code has recorded the end of the wait.
   if (plan.deploys.some(({ when }) => when !== "rest")) return undefined;
   if (!["step", "ordinary", "durable"].includes(statement.kind)) return undefined;
+  // Equal calls in a row cannot be told apart. `owners` and `once` count their effects.
+  if (plan.deploys[0]?.edit === "add equal call") return undefined;
   // To --accept-code, a step of the same name has only moved.
   if (statement.kind === "step" && seen.accepted.has(path)) return undefined;
   const own = seen.visits.filter(({ run }) => run.path === path);
@@ -86,6 +88,40 @@ function skips({ plan, seen, path, statement, visits }: Course): string | undefi
     if (hasPassedWait) return `has got the result of ${owner.statement.id} in w${run.id}`;
   }
   return undefined;
+}
+
+/** A call that replaces a recorded step runs only in accepted code. */
+function replacements({ history, seen, path, statement }: Course): string | undefined {
+  if (!("replaces" in statement) || seen.accepted.has(path)) return undefined;
+  const isRecorded = firstEnded(seen.visitsOf(path, statement.replaces ?? 0)) !== undefined;
+  return isRecorded && commitsOf(history, path, [statement]) > 0 ? "repeats a step" : undefined;
+}
+
+/**
+ * In the attempt that ends a workflow, each call has an effect of its own. Accepted code may take it
+ * for the only other call to its method and object, but only if that one has left the code.
+ */
+function owners({ plan, history, seen, path, statement }: Course): string | undefined {
+  if (statement.kind !== "ordinary" && statement.kind !== "durable") return undefined;
+  const last = history.attempts.findLast((run) => run.path === path);
+  const answered = seen.visits.filter(
+    ({ run, value }) => run === last && value && value !== INTERRUPTED,
+  );
+  const own = answered.filter(({ statement: one }) => "item" in one && one.item === statement.item);
+  const code = statementsOf((plan.deploys.at(-1) ?? plan).script);
+  const hasLeft = (item: number): boolean =>
+    !code.some((one) => "item" in one && one.item === item);
+  if (seen.itemsFor(path, statement).some(hasLeft)) return undefined;
+  return commitsOf(history, path, [statement]) < own.length ? "has another's result" : undefined;
+}
+
+/** An interruption that a branch of a race has got also reaches the code after that race. */
+function losers({ seen, path, statement }: Course): string | undefined {
+  if (statement.kind !== "race") return undefined;
+  const inner = statementsOf(statement.branches.flat()).map(({ id }) => id);
+  const thrown = seen.visits.filter(({ run, value }) => run.path === path && value === INTERRUPTED);
+  const isSwallowed = thrown.length > 0 && thrown.every((one) => inner.includes(one.statement.id));
+  return isSwallowed ? "has swallowed the interruption" : undefined;
 }
 
 /** A marker is true for a call that has run no other code, or has the step of its name. */
@@ -132,7 +168,19 @@ function money({ history, path, statement }: Course): string | undefined {
   return `has ${debits} debits, ${credits} credits and ${refunds} refunds`;
 }
 
-const INVARIANTS = { steps, once, skips, replays, markers, deadlines, races, money };
+const INVARIANTS = {
+  steps,
+  once,
+  skips,
+  replacements,
+  owners,
+  losers,
+  replays,
+  markers,
+  deadlines,
+  races,
+  money,
+};
 
 /** The first violation of each invariant, as `<invariant>: <what>`. */
 export function scriptViolationsOf(

@@ -8,7 +8,7 @@ import { deploysOf } from "./edits.ts";
 import { LONG_MS, statementsOf, type Script, type ScriptPlan, type Statement } from "./script.ts";
 
 /** The stories of this folder. */
-export const SCRIPT_STORIES = ["branches", "edits", "interruptions"] as const;
+export const SCRIPT_STORIES = ["branches", "edits", "doubts", "interruptions", "losers"] as const;
 /** One of {@link SCRIPT_STORIES}. */
 export type ScriptStory = (typeof SCRIPT_STORIES)[number];
 
@@ -17,21 +17,26 @@ const IN_TURN: readonly Kind[] = [...OF_DURABLE, "send", "read", "sleep", "until
 const KINDS: Readonly<Record<ScriptStory, readonly Kind[]>> = {
   branches: [...IN_TURN, "sleep", "until", "child", "child", "race", "all", "any"],
   edits: [...IN_TURN, "all", "all", "all", "race"],
+  doubts: [...OF_DURABLE, "ordinary", "send", "sleep", "all"],
   interruptions: [...OF_DURABLE, "sleep", "until"],
+  losers: [...OF_DURABLE, "sleep", "until", "child"],
 };
 
 /** Draws the plan of a seed. An upgrade begins on a release whose waits must not overlap. */
 export function scriptPlan(story: ScriptStory, seed: number, upgrades: boolean): ScriptPlan {
   const rng = seededRng(Math.imul(seed, 0xc2b2ae35));
-  const method = story === "edits" && rng.next() < 0.2 ? "job" : "flow";
+  const isEdited = story === "edits" || story === "doubts";
+  const method = isEdited && rng.next() < 0.2 ? "job" : "flow";
   const author = new Author(rng, method === "job" ? OF_DURABLE : upgrades ? IN_TURN : KINDS[story]);
-  const interrupts = story === "interruptions" && author.chance(0.6);
+  const interrupts = story === "losers" || (story === "interruptions" && author.chance(0.6));
   const script = {
     branches: () => branching(author),
     edits: () => editable(author, method, upgrades),
+    doubts: () => editable(author, method, upgrades),
     interruptions: () => [saga(author, interrupts), author.step()],
+    losers: () => [lostRace(author), saga(author, true), author.step()],
   }[story]();
-  const deploys = story === "edits" ? deploysOf(author, { script, method }) : [];
+  const deploys = isEdited ? deploysOf(author, { script, method }, story === "doubts") : [];
   const base = upgrades ? asUpgrade(generatePlan(seed)) : generatePlan(seed);
   // An upgrade must not wait for a task that comes after the first deploy.
   const ids = statementsOf(upgrades ? script.slice(0, 1) : script).map(({ id }) => id);
@@ -57,6 +62,7 @@ export function scriptPlan(story: ScriptStory, seed: number, upgrades: boolean):
       isSafe: one.isSafe && (!upgrades || one.edit.endsWith("marked")),
     })),
     interrupts,
+    hasText: story === "doubts",
   };
 }
 
@@ -91,6 +97,13 @@ function editable(author: Author, method: ScriptPlan["method"], upgrades: boolea
   // A replay reaches this wait even if the work beside it has changed.
   const branches = [[...before, ...head], [pause]];
   return [call, { kind: "all", id: author.nextId(), branches }, ...after];
+}
+
+/** A race whose losing branch goes on to start tasks. */
+function lostRace(author: Author): Statement {
+  const step = (ms: number): Statement => ({ ...author.step(), ms, failures: 0 });
+  const loser = [step(author.pick([20, 100])), ...author.some([1, 2, 4]), author.longWait()];
+  return { kind: "race", id: author.nextId(), branches: [loser, [step(5)]] };
 }
 
 /** A transfer whose credit comes last, up to two children deep. A client or the parent stops it. */

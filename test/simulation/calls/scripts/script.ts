@@ -30,6 +30,8 @@ export interface CallTask {
   readonly item: number;
   readonly object: number;
   readonly argument?: "reordered" | "extended";
+  /** The id of a step that an edit has turned into this call. */
+  readonly replaces?: number;
 }
 
 /** A child workflow. Its parent may limit the wait by a step's timeout, or interrupt it. */
@@ -76,6 +78,8 @@ export interface ScriptPlan extends Plan {
   readonly deploys: readonly Deploy[];
   /** Whether a client interrupts the call. */
   readonly interrupts: boolean;
+  /** Whether the text of the method shows its tasks. Otherwise they are like those of a helper. */
+  readonly hasText: boolean;
 }
 
 /** All statements of a script, also those of its groups and children. */
@@ -84,6 +88,15 @@ export function statementsOf(script: Script): readonly Statement[] {
     const inner = "branches" in one ? one.branches.flat() : "body" in one ? one.body : [];
     return [one, ...statementsOf(inner)];
   });
+}
+
+/** The calls that the source text of a script would have, for its outline. */
+export function textOf(script: Script): string {
+  const callOf = (one: Statement): string => {
+    if ("name" in one) return `${one.kind}("${one.name}")`;
+    return `${one.kind === "send" ? "ordinary" : one.kind === "child" ? "flow" : one.kind}()`;
+  };
+  return statementsOf(script).map(callOf).join("; ");
 }
 
 /** The script as one line. */

@@ -80,8 +80,9 @@ export class Verdicts {
     return this.#replays.flatMap((check) => {
       const { path, version, parks } = check;
       if (parks === undefined || deploys[version - 1]?.when !== "rest") return [];
-      // A check sees nothing after a new readonly call, and no name reused after the open wait.
-      if (!parks && (check.openReads > 0 || deploys[0]?.edit === "reuse name")) return [];
+      // A check sees nothing after a new readonly call, and no task after the open wait.
+      const comesLater = ["reuse name", "move step into call"].includes(deploys[0]?.edit ?? "");
+      if (!parks && (check.openReads > 0 || comesLater)) return [];
       const all = this.#of(path, version);
       const attempt = all.find(({ isCheck }) => !isCheck);
       if (attempt?.parks !== !parks || attempt.acceptsCode) return [];

@@ -108,15 +108,18 @@ type Options = { readonly run?: readonly Task[] } & Partial<
 export function undecided(now: Situation, task: Task, options: Options): CodeChanged {
   const { history, what } = now;
   const { skip = [], same = [], run = [] } = options;
-  const flags = [
-    ...skip.map((past) => `skip ${history.nameOf(past)}`),
-    ...same.slice(0, NAMED_MAX).map((past) => `same ${now.nameOf(task)}=${history.nameOf(past)}`),
-    ...run.slice(-NAMED_MAX).map((one) => `run ${now.nameOf(one)}`),
+  const [records, tasks] = [[...skip, ...same].slice(0, NAMED_MAX), run.slice(-NAMED_MAX)];
+  const verb = skip.length > 0 ? "skip " : `same ${now.nameOf(task)}=`;
+  const choices = [
+    ...records.map((past) => [flagOf(verb + history.nameOf(past)), past.argument]),
+    ...tasks.map((one) => [flagOf(`run ${now.nameOf(one)}`), one.argument]),
   ];
   const retry = `oaas calls retry ${what.ref.cls} --method ${what.name} --error ${CODE_CHANGED}`;
-  const command = [retry, ...now.named.map(flagOf), flags.map(flagOf).join(", or instead ")];
-  const text = `${what.name} has come to ${placed(now, task)}, and cannot tell which record it has`;
-  return new CodeChanged(`${text}: decide with ${command.join(" ")}`);
+  const doubt = `has come to ${placed(now, task)}, and cannot tell which record it has, if any`;
+  const start = [`${what.name} ${doubt}: decide with ${retry}`, ...now.named.map(flagOf)].join(" ");
+  const text = `${start} ${choices.map(([flag]) => flag).join(", or instead ")}`;
+  const values = choices.map(([, argument = "unknown"]) => argument).join(", ");
+  return new CodeChanged(`${text}; the arguments of these tasks are ${values}`, text);
 }
 
 /** Describes the choice to run an added task. It may be a missing one under a new name. */

@@ -15,6 +15,7 @@ import { reportStored } from "./stored-calls.ts";
 const PATIENCE_MS = 30_000;
 const SEEDED = { holds: true, hasScopedKeys: true, seed: "seed" };
 const ACCEPT = { acceptsCode: true };
+const named = (...decisions: string[]) => ({ ...ACCEPT, decisions });
 const NO_NEWS = { nowMs: 2, notices: 0, mustAsk: false };
 
 /**
@@ -107,7 +108,8 @@ describe.each([
       const { job, run, results } = open(isWorkflow);
       job.answer = () => job.keys.length;
       await run("pay:1 !");
-      await run("pay:2 pay:1 !", ACCEPT);
+      expect((await run("pay:2 pay:1 !", ACCEPT)).report?.mismatch).toContain("--run pay#1");
+      await run("pay:2 pay:1 !", named("run pay#1"));
       expect([(await run("pay:2 pay:1")).result, results]).toEqual([null, [2, 1]]);
     },
     PATIENCE_MS,
@@ -120,10 +122,10 @@ describe.each([
       const code = "pay:2 log:1 pay:1";
       await run("pay:1 !");
       for (const terms of [ACCEPT, {}]) {
-        expect((await run(code, terms)).report?.mismatch).toContain("move the added call");
+        expect((await run(code, terms)).report?.mismatch).toContain("instead --run pay#2");
       }
       expect(effects()).toBe("pay log");
-      expect((await run(code, ACCEPT)).report?.decision).toContain("a second time");
+      expect((await run(code, named("run pay#2"))).result).toBe(null);
       expect(effects()).toBe("pay log pay");
     },
     PATIENCE_MS,
@@ -131,23 +133,28 @@ describe.each([
 });
 
 it.concurrent.each([
-  ["pay:1 a pay:1 ~w", "a pay:1 ~w", [2]],
-  ["pay:1 a pay:1 ~w", "pay:1 a ~w", [1]],
-  ["pay:1 a pay:1 b pay:1 c pay:1 ~w", "a pay:1 b c pay:1 ~w", [2, 4]],
-  ["pay:1 a pay:1 !", "a pay:1", [2]],
-  ["pay:1 a pay:2 ~w", "a pay:3 ~w", [2]],
-  ["a pay:1 pay:1 ~w", "pay:1 a pay:1 pay:1 ~w", [3, 1, 2]],
-  ["pay:1 a ~w", "pay:1 a pay:1 ~w", [1, 2]],
-  ["pay:1 ~w", "pay:1 pay:1 ~w", [1, 2]],
-  ["~v pay:1 ~w", "pay:1 ~v pay:1 ~w", [2, 1]],
+  ["pay:1 a pay:1 ~w", "a pay:1 ~w", [2], "skip pay#1"],
+  ["pay:1 a pay:1 ~w", "pay:1 a ~w", [1], ""],
+  ["pay:1 a pay:1 b pay:1 c pay:1 ~w", "a pay:1 b c pay:1 ~w", [2, 4], "skip pay#1,skip pay#3"],
+  ["pay:1 a pay:1 !", "a pay:1", [2], "skip pay#1"],
+  ["pay:1 a pay:2 ~w", "a pay:3 ~w", [2], "same pay#1=pay#2"],
+  ["a pay:1 pay:1 ~w", "pay:1 a pay:1 pay:1 ~w", [3, 1, 2], "run pay#1"],
+  ["pay:1 a ~w", "pay:1 a pay:1 ~w", [1, 2], ""],
+  ["pay:1 ~w", "pay:1 pay:1 ~w", [1, 2], ""],
+  ["~v pay:1 ~w", "pay:1 ~v pay:1 ~w", [2, 1], "run pay#1"],
 ])(
   "accepted calls keep their own results from %s to %s",
-  async (before, after, expected) => {
+  async (before, after, expected, flags) => {
+    const decisions = flags.split(",").filter(Boolean);
     const check = async (seed: string | undefined): Promise<void> => {
       const { job, run, results } = open(true, { ...SEEDED, seed });
       job.answer = () => job.keys.length;
       for (const _ of before.matchAll(/[~!]/g)) await run(before);
-      for (const terms of [ACCEPT, {}]) {
+      for (const [at, next] of decisions.entries()) {
+        const { report } = await run(after, named(...decisions.slice(0, at)));
+        expect(report?.mismatch).toContain(`--${next}`);
+      }
+      for (const terms of [named(...decisions), {}]) {
         expect([(await run(after, terms)).result, results]).toEqual([null, expected]);
       }
     };
@@ -162,23 +169,26 @@ it.concurrent(
     const { job, run } = open(false);
     await run("pay:1 !");
     const { report } = await run("pay:2 = pay:1", ACCEPT);
-    expect([job.keys.length, report?.mismatch]).toEqual([1, expect.stringContaining("move the")]);
+    expect([job.keys.length, report?.mismatch]).toEqual([
+      1,
+      expect.stringContaining("--run pay#1"),
+    ]);
   },
   PATIENCE_MS,
 );
 
 it.concurrent.each([
-  ["pay:1 ! pay:2", "pay:2", "1 of 1, which had another argument"],
-  ["pay:1 pay:2", "pay:3", "1 of 2, which had another argument"],
-  ["pay:1 a pay:1", "a pay:1 b", "1 of 2, which was made at an earlier point"],
+  ["pay:1 ! pay:2", "pay:2", "the result of the recorded pay#1"],
+  ["pay:1 pay:2", "pay:3", "--same pay#1=pay#1, or instead --same pay#1=pay#2"],
+  ["pay:1 a pay:1", "a pay:1 b", "--skip pay#1, or instead --skip pay#2"],
 ])(
-  "a dry run from the unfinished %s to %s shows the pairing",
+  "a dry run from the unfinished %s to %s shows the pairing or the choice",
   async (before, after, text) => {
     const { job, run } = open(true);
     job.answer = () => job.keys.length > 1 && new GrpcFailure(2, "OUTCOME_UNKNOWN", "lost");
     await run(before);
     const { report } = await run(after, { ...ACCEPT, isCheck: true });
-    expect(report?.decision).toContain(`the result of recorded call ${text}`);
+    expect(report?.mismatch ?? report?.decision).toContain(text);
   },
   PATIENCE_MS,
 );
@@ -259,15 +269,15 @@ it.concurrent(
 );
 
 it.concurrent.each([
-  ["s>pay:1,!", "s>pay:2,pay:1 ~w", 1, "pay pay"],
-  ["pay:1 ~w", "?s>! pay:2 ~w ~x", 2, "pay"],
+  ["s>pay:1,!", "s>pay:2,pay:1 ~w", [named("run s/pay#1")], "pay pay"],
+  ["pay:1 ~w", "?s>! pay:2 ~w ~x", [ACCEPT, ACCEPT], "pay"],
 ])(
   "acceptances free a workflow from %s to %s",
-  async (before, after, count, expected) => {
+  async (before, after, acceptances, expected) => {
     const { run, effects } = open(true);
     await run(before);
-    for (let at = 1; at < count; at += 1) await run(after, ACCEPT);
-    const { report } = await run(after, ACCEPT);
+    for (const terms of acceptances.slice(0, -1)) await run(after, terms);
+    const { report } = await run(after, acceptances.at(-1));
     expect([report?.suspension?.name, effects()]).toEqual([after.slice(-2), expected]);
   },
   PATIENCE_MS,
@@ -291,7 +301,7 @@ it.concurrent(
 );
 
 it.concurrent(
-  "a dry run says that it stops before a call that an acceptance would repeat",
+  "a dry run says that it stops at an unfinished step",
   async () => {
     const { run } = open(true);
     const code = "pay:2 log:1 ?s>! pay:1";
@@ -350,8 +360,8 @@ it.concurrent(
 
 describe("--accept-code, for a workflow of an older release,", () => {
   const rows = [
-    ["pay:1 ~a", "pay:2 ~a", "gives the call of pay the result", "pay"],
-    ["pay:1 ~a pay:1 ~b", "pay:2 ~a pay:1 ~b", "gives the call of pay the result", "pay pay"],
+    ["pay:1 ~a", "pay:2 ~a", "the result of the recorded pay#1", "pay"],
+    ["pay:1 ~a pay:1 ~b", "pay:2 ~a pay:1 ~b", "the result of the recorded pay#1", "pay pay"],
     ["pay:1 ~a", "~a pay:1", "skips the call of pay", "pay pay"],
     ["pay:1 ~a", "audit pay:1 ~a", 'runs step "audit" now', "pay audit"],
     ["~a pay:1 ~b", "pay:2 ~a pay:1 ~b", "runs the call of pay now", "pay pay"],
@@ -362,7 +372,7 @@ describe("--accept-code, for a workflow of an older release,", () => {
       "pay mail email",
     ],
     ["pay:1 ~a", "pay:1 ~b", 'runs sleep "~b" now', "pay"],
-    ["audit ~a ~b", "~a audit ~b", 'gives step "audit" its recorded result', "audit"],
+    ["audit ~a ~b", "~a audit ~b", "the result of the recorded audit", "audit"],
   ] as const;
   it.concurrent.each(rows)(
     "takes %s to %s: %s",

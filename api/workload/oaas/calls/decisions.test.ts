@@ -1,0 +1,37 @@
+import { expect, it } from "@jest/globals";
+
+import { parseAttemptTerms, renderAttemptTerms } from "./attempts.ts";
+import { decodeDecisions, flagOf, problemOfDecisions } from "./decisions.ts";
+
+const DECISIONS = ["skip pay#1", "same charge, card=grüß"];
+
+it.each([{}, { seed: "s" }, { rawId: "r" }, { seed: "s", rawId: "r" }])(
+  "the terms %j carry decisions, without the flag on which an older runner would guess",
+  (more) => {
+    const terms = { holds: true, hasScopedKeys: true, acceptsCode: true, decisions: DECISIONS };
+    const text = renderAttemptTerms({ ...terms, ...more });
+    expect(text).toMatch(/^hk:[ -~]*$/);
+    expect(parseAttemptTerms(text)).toMatchObject({ ...terms, ...more });
+  },
+);
+
+it.each([
+  [DECISIONS, undefined],
+  [["same pay#1"], expect.stringContaining("NEW=OLD")],
+  [["run "], expect.stringContaining("run TASK")],
+  [["drop pay"], expect.stringContaining("skip TASK")],
+  [Array.from({ length: 200 }, () => "run pay#1"), expect.stringContaining("without #N")],
+])("checks decisions (%#)", (decisions, problem) => {
+  expect(problemOfDecisions(decisions)).toEqual(problem);
+});
+
+it("does not decode a broken escape", () => {
+  expect(decodeDecisions("run%2")).toBeUndefined();
+});
+
+it.each([
+  ["same pay#1=s/pay#2", "--same pay#1=s/pay#2"],
+  ["run Anna's $tep", `--run 'Anna'\\''s $tep'`],
+])("prints %s for a shell", (decision, flag) => {
+  expect(flagOf(decision)).toBe(flag);
+});

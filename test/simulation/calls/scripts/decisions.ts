@@ -1,0 +1,24 @@
+// The operator who reads the error of a parked call, and knows what the edit has meant.
+import type { History } from "../program/history.ts";
+
+const FLAG = /--((?:skip|run|same) [^\s,;]+)/g;
+const ITEM = /"id":(\d+)|\bunknown\b/g;
+
+/** The decisions to give for this error of the call at `path`; none if it asks for none. */
+export function decisionsFor(message: string, path: string, history: History): string[] {
+  const [command = "", values = ""] = message.split("; the arguments of these tasks are ");
+  const flags = [...command.matchAll(FLAG)].map(([, one = ""]) => one);
+  const items = [...values.matchAll(ITEM)].map(([, item]) => item);
+  const options = flags
+    .splice(flags.length - items.length)
+    .map((flag, at) => ({ flag, item: items[at] }));
+  const own = options.at(-1);
+  const hasRun = (item: string | undefined): boolean =>
+    [...history.runs, ...history.attempts].some((run) => run.path === `${path}/${item}`);
+  const choice =
+    options.find(({ flag, item }) => /^(same|skip)/.test(flag) && item === own?.item) ??
+    options.find(({ flag, item }) => flag.startsWith("run") && !hasRun(item)) ??
+    // Equal calls have one item, and the last option is the call that has no record.
+    options.find(({ flag, item }) => flag.startsWith("run") && item === own?.item);
+  return choice === undefined ? [] : [...flags, choice.flag];
+}
