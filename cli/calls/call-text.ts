@@ -150,11 +150,7 @@ function nextText({ due_at: due, ended_at: ended }: CallSummary, nowMs: number):
 function renderSteps(steps: readonly CallStep[]): string {
   const hasTimes = steps.some((step) => timesText(step) !== "");
   const rows = steps.flatMap((step) => {
-    const text = step.result
-      ? valueText(step.result)
-      : step.skipped === true
-        ? ABSENT
-        : "(not shown)";
+    const text = step.result ? valueText(step.result) : "(not shown)";
     const lines = step.failed === true ? `failed: ${text}`.split("\n") : [text];
     const name = step.skipped === true ? `${step.name} (skipped)` : step.name;
     const head = hasTimes ? [name, timesText(step)] : [name];

@@ -117,4 +117,24 @@ export const COMPOSITION_MUTANTS: readonly Mutant[] = [
     replace: "true",
     killers: [composed("an interruption passes a lost child while a newer child finishes")],
   },
+  {
+    id: "loser-swallows-interruption",
+    breaks: "A branch that has lost a race and goes on swallows the interruption.",
+    file: "workloads/sdk/classes/host/workflow/concurrent-waits.ts",
+    find: "(isForked || this.#wasOvertaken) &&",
+    replace: "false &&",
+    killers: [story("losers")],
+  },
+  {
+    id: "stopped-call-resumed",
+    breaks: "A call that an interruption has stopped runs when the workflow resumes.",
+    file: "workloads/sdk/classes/host/workflow/concurrent-waits.ts",
+    find: "wasStopped ||",
+    replace: "",
+    killers: [
+      composed(
+        "an interruption reaches the method, although a lost branch goes on to a child, while the method awaits a step",
+      ),
+    ],
+  },
 ];

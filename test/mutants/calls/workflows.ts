@@ -41,7 +41,7 @@ export const WORKFLOWS_MUTANTS: readonly Mutant[] = [
     id: "renamed-step-admitted",
     breaks: "A step that a deploy has renamed repeats its effect.",
     file: "workloads/sdk/classes/host/workflow/replay.ts",
-    find: "if (!this.#mustHold(task)) return undefined;",
+    find: "if (!rules.mustHold(this.now, task)) return undefined;",
     replace: 'if (task.label !== "") return undefined;',
     killers: [story("workflows")],
   },

@@ -38,7 +38,15 @@ const SHARES = {
   overload: [7, 19, 31, 56, 79],
 };
 /** The stories that need the features of this tree. */
-const OWN_STORIES = ["workflows", "indexes", "replacements", "erasures", "overload", "doubts", "losers"];
+const OWN_STORIES = [
+  "workflows",
+  "indexes",
+  "replacements",
+  "erasures",
+  "overload",
+  "doubts",
+  "losers",
+];
 /** Faults with a lower minimum per thousand seeds. Most stories leave out `cancel`. */
 const RARE_FAULTS: Readonly<Record<string, number>> = { "clock-restart": 15, cancel: 35 };
 const products = new Map<string, Product>();

@@ -15,10 +15,9 @@ export function decisionsFor(message: string, path: string, history: History): s
   const own = options.at(-1);
   const hasRun = (item: string | undefined): boolean =>
     [...history.runs, ...history.attempts].some((run) => run.path === `${path}/${item}`);
+  // A pairing with an unfinished call may have run the added one in its place.
   const choice =
     options.find(({ flag, item }) => /^(same|skip)/.test(flag) && item === own?.item) ??
-    options.find(({ flag, item }) => flag.startsWith("run") && !hasRun(item)) ??
-    // Equal calls have one item, and the last option is the call that has no record.
-    options.find(({ flag, item }) => flag.startsWith("run") && item === own?.item);
+    (hasRun(own?.item) ? options.find(({ flag }) => flag.startsWith("run")) : own);
   return choice === undefined ? [] : [...flags, choice.flag];
 }

@@ -97,21 +97,16 @@ function replacements({ history, seen, path, statement }: Course): string | unde
   return isRecorded && commitsOf(history, path, [statement]) > 0 ? "repeats a step" : undefined;
 }
 
-/**
- * In the attempt that ends a workflow, each call has an effect of its own. Accepted code may take it
- * for the only other call to its method and object, but only if that one has left the code.
- */
+/** In the last attempt, each call has an effect of its own, also in accepted code. */
 function owners({ plan, history, seen, path, statement }: Course): string | undefined {
-  if (statement.kind !== "ordinary" && statement.kind !== "durable") return undefined;
+  // Without the text, a call after a removed one looks like that one with another argument.
+  if (!plan.hasText || (statement.kind !== "ordinary" && statement.kind !== "durable"))
+    return undefined;
   const last = history.attempts.findLast((run) => run.path === path);
   const answered = seen.visits.filter(
     ({ run, value }) => run === last && value && value !== INTERRUPTED,
   );
   const own = answered.filter(({ statement: one }) => "item" in one && one.item === statement.item);
-  const code = statementsOf((plan.deploys.at(-1) ?? plan).script);
-  const hasLeft = (item: number): boolean =>
-    !code.some((one) => "item" in one && one.item === item);
-  if (seen.itemsFor(path, statement).some(hasLeft)) return undefined;
   return commitsOf(history, path, [statement]) < own.length ? "has another's result" : undefined;
 }
 

@@ -242,7 +242,7 @@ export class History {
     const state = this.#stateOf(stored, record);
     if (state === undefined) return;
     const { of: name = stored, number = NEVER, within, revision } = record;
-    const place = record.kind === "started" ? number : number - 1;
+    const place = record.kind === "started" || record.rank !== undefined ? number : number - 1;
     const { argument } = record;
     this.#add({ slot: slotOf(name), name, record, state, number, place, argument });
     if (within === undefined || state === "unsent") return;

@@ -439,7 +439,8 @@ export class Steps {
     const key = task.callee === undefined ? "" : this.#keyOf(name);
     const started = this.#calls.start(task, name, () => {
       const number = this.replay.now.isBehind ? this.replay.lastDelivered : this.journal.lastNumber;
-      return { ...factsOf(task), number, startedAtMs, key };
+      const outline = this.replay.now.outline.take();
+      return { ...factsOf(task), number, startedAtMs, key, outline };
     });
     if (started !== undefined) await started.finally(this.#run.pause());
     this.#assertWanted(task.around);
@@ -479,7 +480,8 @@ export class Steps {
     const sealInner = (): Promise<void> | undefined =>
       callee === undefined ? this.#nested.seal(facts.within ?? name) : undefined;
     if ("value" in settled || isOaaSError(settled.error)) {
-      const outline = this.replay.now.outline.take(task);
+      const hasOutline = this.gate && (task.send ?? (task.role === "step" && !task.around));
+      const outline = hasOutline ? this.replay.now.outline.take() : undefined;
       const record = { ...this.#recordOf(task, settled, facts), outline };
       await sealInner();
       if (callee !== undefined) await this.#calls.end(task, name, record, this.#isAlone(task));

@@ -210,8 +210,8 @@ export class ConcurrentWaits implements WaitRules {
   #close({ slot, known, task, isWait, epoch }: Request, hasFailed: boolean): void {
     known?.resolve();
     this.interruption.requests.delete(slot);
-    if (task.around === undefined)
-      [this.#wasOvertaken, this.#topEpoch] = [epoch <= this.#topEpoch, this.#epoch];
+    if (task.around === undefined) this.#wasOvertaken = epoch <= this.#topEpoch;
+    if (task.around === undefined) this.#topEpoch = this.#epoch;
     this.#epoch += 1;
     this.#isAfterEffect = !isWait;
     this.#hasFailed ||= hasFailed && task.around === undefined;

@@ -100,9 +100,7 @@ export function movedStep(now: Situation, past: PastTask, by: Task | string): Co
   return new CodeChanged(`${now.what.name} ${text}: ${fix}; or use ${ACCEPT}`);
 }
 
-type Options = { readonly run?: readonly Task[] } & Partial<
-  Record<"skip" | "same", readonly PastTask[]>
->;
+type Options = Partial<{ skip: PastTask[]; same: readonly PastTask[]; run: Task[] }>;
 
 /** Only the operator knows which of these decisions is right. Earlier ones must be repeated. */
 export function undecided(now: Situation, task: Task, options: Options): CodeChanged {
@@ -129,10 +127,9 @@ export function lateRun({ isBehind, missing }: Situation, task: Task): string {
 
 /** What the method has done in full, and then by names only. */
 function eventsOf(task: Task, twin?: PastTask): readonly string[] {
-  const values =
-    twin && ` (its argument is ${task.argument}, and was ${twin.argument ?? "another"})`;
+  const both = twin && ` (its argument is ${task.argument}, and was ${twin.argument ?? "unknown"})`;
   const other = twin === undefined ? "" : " with another argument";
-  return [`has come to ${task.label}${values ?? ""}`, `has come to ${nameOf(task)}${other}`];
+  return [`has come to ${task.label}${both ?? ""}`, `has come to ${nameOf(task)}${other}`];
 }
 
 function behind(

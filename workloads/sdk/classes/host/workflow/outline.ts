@@ -1,9 +1,10 @@
-// Compares the source text of a workflow with that of the version which has recorded a step.
+// Compares the source text of a durable method with that of the version which has recorded a task.
 //
 // Records show only the past. They cannot tell a removed step from one that comes back later under
-// another name, or from one that a call has replaced. So the first step of each revision also
-// records an outline of the method: for each call in its text, a hash of the function's name, and
-// one of the string that the arguments begin with. Text outside the method is not seen.
+// another name or as a call, nor a changed call from an added one. So the first step, call or send
+// of each revision also records an outline of the method: for each call in its text, a hash of the
+// function's name, and one of the string that the arguments begin with. Text outside the method is
+// not seen.
 import type { MethodCall } from "../method-call.ts";
 import { digestOf } from "../nested/keys.ts";
 import type { Past, PastTask } from "../steps/history.ts";
@@ -36,25 +37,31 @@ interface Edit {
 
 const sitesByMethod = new WeakMap<object, readonly Site[]>();
 
-/** The outlines of one workflow. */
+/** The outlines of one durable call. */
 export class Outline {
   readonly #sites: readonly Site[];
+  readonly #codes: readonly string[];
   readonly #journal: Journal;
   /** Set by `take`. */
   #isTaken = false;
 
-  constructor({ target, name, options }: MethodCall, journal: Journal) {
-    this.#sites = options.workflow === true ? sitesOf(Reflect.get(target.prototype, name)) : [];
+  constructor({ target, name }: MethodCall, journal: Journal) {
+    this.#sites = sitesOf(Reflect.get(target.prototype, name));
+    this.#codes = this.#sites.map(({ code }) => code);
     this.#journal = journal;
   }
 
-  /** The outline that the result of this task must carry, if any. */
-  take({ role, around }: Task): string | undefined {
-    if (this.#isTaken || role !== "step" || around !== undefined) return undefined;
+  /** The outline that the next record must carry, if any. */
+  take(): string | undefined {
+    const isDue = !this.#isTaken && this.#recordedBy(this.#journal.revision) === undefined;
     this.#isTaken = true;
-    const hasNames = this.#sites.some(({ name }) => name !== "");
-    if (!hasNames || this.#recordedBy(this.#journal.revision) !== undefined) return undefined;
-    return this.#sites.map(({ code }) => code).join("");
+    return isDue ? this.#codes.join("") : undefined;
+  }
+
+  /** Whether the text has gained or lost a call of this task's method since `past` was recorded. */
+  hasOtherCount({ record }: PastTask, task: Task): boolean {
+    const old = this.#recordedBy(record.revision)?.match(CODE) ?? this.#codes;
+    return countOf(task, old) !== countOf(task, this.#codes);
   }
 
   /** The name of a step that the method has gained while it lost this one, and has yet to run. */
@@ -86,12 +93,9 @@ export class Outline {
    */
   mayReplace(past: PastTask, task: Task): boolean {
     const { old, lost } = this.#editSince(past);
-    const codes = this.#sites.map(({ code }) => code);
-    const hash = hashOf(methodOf(task) ?? "");
-    const countAfter = (all: readonly string[], first: string): number =>
-      all.slice(all.indexOf(first) + 1).filter((one) => one.includes(hash)).length;
-    const hasGained = (first: string): boolean => countAfter(codes, first) > countAfter(old, first);
-    return lost.length > 0 && ["", ...codes].some(hasGained);
+    const hasGained = (first: string): boolean =>
+      countOf(task, this.#codes, first) > countOf(task, old, first);
+    return lost.length > 0 && ["", ...this.#codes].some(hasGained);
   }
 
   #editSince({ slot, record }: PastTask): Edit {
@@ -130,6 +134,12 @@ function sitesOf(method: () => unknown): readonly Site[] {
   );
   sitesByMethod.set(method, sites);
   return sites;
+}
+
+/** How many sites name the method of this task, after the first one with the code `first`. */
+function countOf(task: Task, codes: readonly string[], first = ""): number {
+  const hash = hashOf(methodOf(task) ?? "");
+  return codes.slice(codes.indexOf(first) + 1).filter((one) => one.includes(hash)).length;
 }
 
 /** The ways in which a site can give this name. */

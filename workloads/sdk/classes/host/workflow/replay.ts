@@ -169,15 +169,15 @@ export class Replay {
 
   #carryOut(one: rules.Decision): void {
     const { run, calls } = this.#parts;
+    const { world, name, ref } = this.#what;
     const { now, history } = this;
     if (one.note !== undefined) now.notes.add(one.note);
     if (one.kind === "end") run.abandon(new Replayed());
     else if (one.kind === "release") now.released = now.heldResult ?? now.released;
     else if (one.kind === "skip") {
-      const { world, name, ref } = this.#what;
       history.skip(one.past, one.before);
-      if (one.past.record.role === "sleep")
-        world.warn(`${name} ${one.note}, a sleep that it has begun but no longer reaches`, ref);
+      const warning = `${name} ${one.note}, a sleep that its replay does not reach`;
+      if (one.past.record.role === "sleep") world.warn(warning, ref);
     } else if (one.kind === "probe" && one.task.call !== undefined) {
       run.waits.track(calls.askReadonly(one.task.call)).then(
         (isReadonly) => (one.task.isReadonly = isReadonly),

@@ -179,13 +179,16 @@ function doubtRemoved(now: Situation): Ruling {
   return undefined;
 }
 
-/** Pairs an added call or send with a record, if each is the only one that fits the other. */
+/**
+ * Pairs an added call or send with a record, if each is the only one that fits the other, and the
+ * method's text has not gained or lost such a call.
+ */
 function acceptPair(now: Situation): Ruling {
   const added = now.accepts ? now.added.filter((task) => !now.isNamed("run", task)) : [];
   for (const task of added) {
     const [past, other] = twinsOf(now, task);
-    if (past && !other && added.every((one) => one === task || !isTwin(one, past)))
-      return paired(now, task, past);
+    if (!past || other || now.outline.hasOtherCount(past, task)) continue;
+    if (added.every((one) => one === task || !isTwin(one, past))) return paired(now, task, past);
   }
   return undefined;
 }
@@ -200,7 +203,7 @@ function acceptAdded(now: Situation, task: Asked): Ruling {
   if (!now.accepts || now.missing.some((past) => titleOf(past) === start)) return undefined;
   const same = twinsOf(now, task);
   const early = [...now.asked.values()]
-    .filter(({ slot, call }) => call && isEqual(slot, task.slot))
+    .filter(({ slot, call }) => call && now.isBehind && isEqual(slot, task.slot))
     .filter(({ slot, place }) => place < (now.history.get(slot)?.place ?? 0));
   if (same.length + early.length + now.named.length > 0 && !now.isNamed("run", task))
     return why.undecided(now, task, { same, run: [...early, task] });

@@ -120,10 +120,9 @@ export class Workflow implements WorkflowBinding, TaskGate {
   /** During a replay the fault is that of new code, which must not end the calls of the old one. */
   refuse(message: string): never {
     const error = new Error(message);
-    const { run, steps } = this.#parts;
-    const { now } = steps.replay;
-    if (now.isBehind) run.abandon(earlyEnd(now, `has failed with "${message}"`));
-    else run.abandon(error, "fatal");
+    const { now } = this.replay;
+    if (now.isBehind) this.#parts.run.abandon(earlyEnd(now, `has failed with "${message}"`));
+    else this.#parts.run.abandon(error, "fatal");
     throw error;
   }
 
