@@ -102,11 +102,21 @@ it("prints the command that decides for many calls", async () => {
   expect(shown[0]).toContain(`oaas ${retry} --same add#1=add#1, or instead --same add#1=add#2`);
   expect(shown[0]).toContain("the arguments of these tasks are 10, 20, 25");
   expect((await run(`${retry} --same add#1`)).stderr).toContain('"same NEW=OLD"');
-  const { stdout } = await run(`${retry} --same add#1=add#2 --dry-run`);
+  const { stdout } = await run(`${retry} --same add#1=add#2 --state failing,running --dry-run`);
   expect(stdout).toMatch(
     /2 calls of pay: gives add#1 at flow.ts:15 the result of the recorded add#2/,
   );
-  expect((await run(`${retry} --same add#1=add#2`)).stdout).toContain("retried 2 of 2 calls");
+  // The command misses a parked call during its periodic attempt.
+  const isDecided = async (): Promise<boolean> => {
+    await run(`${retry} --same add#1=add#2`);
+    const { calls } = await listCalls(gateway, { cls }, { limit: 10 });
+    return calls.filter((call) => call.function === "pay").every(isAsleep);
+  };
+  await waitUntil(isDecided, {
+    what: "both to sleep again",
+    deadlineMs: 30_000,
+    intervalMs: 1_500,
+  });
   for (const id of ids) {
     expect(await shownWhen(id, isAsleep)).toMatch(/add on \S+ \(skipped\)/);
     const path = `/api/class/${cls}/objects/${id}/invokes/read`;

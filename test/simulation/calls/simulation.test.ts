@@ -20,6 +20,7 @@ const KILLING_SEEDS: Readonly<Record<string, readonly number[]>> = {
   backups: [23, 42, 61, 80, 90, 94, 107, 137],
   branches: [31],
   crashes: [46, 51],
+  doubts: [199, 351, 363],
   edits: [
     5, 66, 173, 198, 219, 276, 286, 474, 619, 1037, 2002, 1050000253, 1051000562, 1051001676,
     1100000807,

@@ -47,8 +47,8 @@ export function scriptClassOf(setting: Setting, index: number): new () => Self {
     }
   }
   const toString = (): string => textOf(setting.script);
-  if (setting.hasText)
-    Object.assign(Reflect.get(ScriptInterpreter.prototype, "flow"), { toString });
+  for (const name of setting.hasText ? ["flow", "job"] : [])
+    Object.assign(Reflect.get(ScriptInterpreter.prototype, name), { toString });
   product.expose(ScriptInterpreter, {
     flow: { timeout: METHOD_MS, workflow: true },
     job: { timeout: METHOD_MS, durable: true },

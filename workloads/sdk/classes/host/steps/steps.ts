@@ -28,7 +28,7 @@ import { OpenTasks } from "./open-tasks.ts";
 import { assertStep, RESERVED_PREFIX } from "./options.ts";
 import { Reads } from "./reads.ts";
 import type { Settled, Task, TaskGate } from "./task.ts";
-import { briefArgument, briefRecord, factsOf, isWait, scopesOf } from "./task.ts";
+import { briefArgument, briefRecord, factsOf, isWait, scopesOf, siteOf } from "./task.ts";
 
 interface StoredCall {
   readonly id: string;
@@ -191,7 +191,7 @@ export class Steps {
       role: "step",
       around,
       options,
-      site: new Error(label),
+      site: siteOf(label),
       effect,
     };
     return await this.#track(around, this.#perform(task, scope.inner));
@@ -221,7 +221,7 @@ export class Steps {
         onSealed: (error) => this.journal.add(name, label, briefRecord("failed", callee, error)),
         onAnswer: (kind) => this.#calls.noteAnswer(call, kind),
       });
-    const [argument, site] = [briefArgument(json), new Error(label)];
+    const [argument, site] = [briefArgument(json), siteOf(label)];
     const task: Task = { slot, label, around, options: {}, callee, call, argument, site, effect };
     if (this.replay.withholds(task)) return await this.invoke(call);
     return await this.#track(around, this.#perform(task, []));
@@ -233,7 +233,7 @@ export class Steps {
   ): Promise<unknown> {
     const around = this.#bodies.scope;
     const argument = given.send && briefArgument(String(given.send.call?.payload));
-    const task = { ...given, argument, around, options: {}, site: new Error(given.label) };
+    const task = { ...given, argument, around, options: {}, site: siteOf(given.label) };
     return await this.#track(around, this.#perform(task, []));
   }
 

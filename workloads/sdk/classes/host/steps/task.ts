@@ -95,6 +95,15 @@ export function isWait({ role }: Task): boolean {
   return role === "sleep" || role === "until";
 }
 
+/** An error for `Task.site`. The host's own frames would fill a stack of the usual length. */
+export function siteOf(label: string): Error {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 2 * stackTraceLimit;
+  const site = new Error(label);
+  Error.stackTraceLimit = stackTraceLimit;
+  return site;
+}
+
 /** The method of a call or send; undefined for other tasks. */
 export function methodOf({ callee, send }: Task): string | undefined {
   return callee?.method ?? send?.call?.fn;
