@@ -103,9 +103,7 @@ it("prints the command that decides for many calls", async () => {
   expect(shown[0]).toContain("the arguments of these tasks are 10, 20, 25");
   expect((await run(`${retry} --same add#1`)).stderr).toContain('"same NEW=OLD"');
   const { stdout } = await run(`${retry} --same add#1=add#2 --state failing,running --dry-run`);
-  expect(stdout).toMatch(
-    /2 calls of pay: gives add#1 at flow.ts:15 the result of the recorded add#2/,
-  );
+  expect(stdout).toMatch(/2 calls of pay: gives add#1 at flow.ts:15 the result of recorded add#2/);
   // The command misses a parked call during its periodic attempt.
   const isDecided = async (): Promise<boolean> => {
     await run(`${retry} --same add#1=add#2`);

@@ -26,6 +26,7 @@ const KILLING_SEEDS: Readonly<Record<string, readonly number[]>> = {
     1100000807,
   ],
   interruptions: [23],
+  losers: [59, 68],
 };
 
 let worker: ChildProcess;

@@ -80,7 +80,7 @@ export interface StepFacts {
   readonly key?: string | undefined;
   /** The name of the record that a replay has skipped. */
   readonly skips?: string | undefined;
-  /** In the first step, send or start of each revision: hashes of the calls in the method's text. */
+  /** In the first step, send or start of each revision: hashes of the calls in the method. */
   readonly outline?: string | undefined;
 }
 

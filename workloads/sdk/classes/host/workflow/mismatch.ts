@@ -70,7 +70,7 @@ export function removedTask(now: Situation, missing: readonly PastTask[]): CodeC
 
 /** `task` is the first added one, or else the last that the method has asked for. */
 export function otherPath(now: Situation, task: Task | undefined): Diverged {
-  const path = `has taken another path on unchanged code, to ${task ? placed(now, task) : "no task"}`;
+  const path = `has taken another path on unchanged code, to ${task ? placed(now, task) : "none"}`;
   return new Diverged(`${now.what.name} ${path}, instead of ${namesOf(now.missing)}: ${INTO_STEP}`);
 }
 

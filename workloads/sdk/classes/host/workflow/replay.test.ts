@@ -178,7 +178,7 @@ it.concurrent(
 );
 
 it.concurrent.each([
-  ["pay:1 ! pay:2", "pay:2", "the result of the recorded pay#1"],
+  ["pay:1 ! pay:2", "pay:2", "the result of recorded pay#1"],
   ["pay:1 pay:2", "pay:3", "--same pay#1=pay#1, or instead --same pay#1=pay#2"],
   ["pay:1 a pay:1", "a pay:1 b", "--skip pay#1, or instead --skip pay#2"],
 ])(
@@ -360,8 +360,8 @@ it.concurrent(
 
 describe("--accept-code, for a workflow of an older release,", () => {
   const rows = [
-    ["pay:1 ~a", "pay:2 ~a", "the result of the recorded pay#1", "pay"],
-    ["pay:1 ~a pay:1 ~b", "pay:2 ~a pay:1 ~b", "the result of the recorded pay#1", "pay pay"],
+    ["pay:1 ~a", "pay:2 ~a", "the result of recorded pay#1", "pay"],
+    ["pay:1 ~a pay:1 ~b", "pay:2 ~a pay:1 ~b", "the result of recorded pay#1", "pay pay"],
     ["pay:1 ~a", "~a pay:1", "skips the call of pay", "pay pay"],
     ["pay:1 ~a", "audit pay:1 ~a", 'runs step "audit" now', "pay audit"],
     ["~a pay:1 ~b", "pay:2 ~a pay:1 ~b", "runs the call of pay now", "pay pay"],
@@ -372,7 +372,7 @@ describe("--accept-code, for a workflow of an older release,", () => {
       "pay mail email",
     ],
     ["pay:1 ~a", "pay:1 ~b", 'runs sleep "~b" now', "pay"],
-    ["audit ~a ~b", "~a audit ~b", "the result of the recorded audit", "audit"],
+    ["audit ~a ~b", "~a audit ~b", "the result of recorded audit", "audit"],
   ] as const;
   it.concurrent.each(rows)(
     "takes %s to %s: %s",

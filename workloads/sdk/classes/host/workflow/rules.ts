@@ -54,7 +54,7 @@ export function isEarly(now: Situation, number: number): boolean {
   return isAhead && (now.waits.includes(number) || now.late.size > 0 || now.added.length > 0);
 }
 
-/** Whether the operator has named this very call as an added one, ahead of an equal call's place. */
+/** Whether the operator has named this very call as an added one, before its record's place. */
 export function isAddedBefore(now: Situation, task: Task): boolean {
   const isAhead = now.accepts && now.place < (now.history.get(task.slot)?.place ?? 0);
   return isAhead && now.named.includes(`run ${now.nameOf(task)}`);
@@ -272,7 +272,7 @@ function skip(all: readonly PastTask[], before: number): readonly Decision[] {
 }
 
 function paired(now: Situation, task: Asked, past: PastTask): Ruling {
-  const note = `gives ${why.placed(now, task)} the result of the recorded ${now.history.nameOf(past)}`;
+  const note = `gives ${why.placed(now, task)} the result of recorded ${now.history.nameOf(past)}`;
   return [{ kind: "paired", task, past, note }];
 }
 
