@@ -111,7 +111,7 @@ export function openStage(
 export function attemptJob(
   { call, stored, run }: Pick<BegunAttempt, "call" | "stored"> & Partial<BegunAttempt>,
   stage: Stage | undefined,
-  { methodMs, workflow, acceptsCode, serving }: Partial<AttemptTerms> = {},
+  { methodMs, workflow, acceptsCode, decisions, serving }: Partial<AttemptTerms> = {},
 ): Job {
   const { id, invocations } = call;
   const { attempt, origin, hold } = stored;
@@ -130,6 +130,7 @@ export function attemptJob(
         workflow,
         acceptsCode,
         serving,
+        decisions,
         hasScopedKeys: origin !== undefined,
         ...keys,
         methodMs,

@@ -18,6 +18,7 @@ import { argumentOf, digestOf, storedAliasesOf, uuidOf } from "../nested/keys.ts
 import type { Callee, NestedCalls } from "../nested/nested-calls.ts";
 import { Halt, type Run } from "../run.ts";
 import { Replay } from "../workflow/replay.ts";
+import type { Asked } from "../workflow/situation.ts";
 import { Bodies, type Scope, type StepBody } from "./bodies.ts";
 import { CallRecords } from "./call-records.ts";
 import { Delivery } from "./delivery.ts";
@@ -28,7 +29,7 @@ import { OpenTasks } from "./open-tasks.ts";
 import { assertStep, RESERVED_PREFIX } from "./options.ts";
 import { Reads } from "./reads.ts";
 import type { Settled, Task, TaskGate } from "./task.ts";
-import { briefArgument, briefRecord, factsOf, isWait, scopesOf } from "./task.ts";
+import { briefArgument, briefRecord, factsOf, isWait, scopesOf, siteOf } from "./task.ts";
 
 interface StoredCall {
   readonly id: string;
@@ -191,7 +192,7 @@ export class Steps {
       role: "step",
       around,
       options,
-      site: new Error(label),
+      site: siteOf(label),
       effect,
     };
     return await this.#track(around, this.#perform(task, scope.inner));
@@ -221,8 +222,9 @@ export class Steps {
         onSealed: (error) => this.journal.add(name, label, briefRecord("failed", callee, error)),
         onAnswer: (kind) => this.#calls.noteAnswer(call, kind),
       });
-    const [argument, site] = [briefArgument(json), new Error(label)];
+    const [argument, site] = [briefArgument(json), siteOf(label)];
     const task: Task = { slot, label, around, options: {}, callee, call, argument, site, effect };
+    if (this.replay.withholds(task)) return await this.invoke(call);
     return await this.#track(around, this.#perform(task, []));
   }
 
@@ -232,7 +234,7 @@ export class Steps {
   ): Promise<unknown> {
     const around = this.#bodies.scope;
     const argument = given.send && briefArgument(String(given.send.call?.payload));
-    const task = { ...given, argument, around, options: {}, site: new Error(given.label) };
+    const task = { ...given, argument, around, options: {}, site: siteOf(given.label) };
     return await this.#track(around, this.#perform(task, []));
   }
 
@@ -298,7 +300,9 @@ export class Steps {
   #isFree(slot: string): boolean {
     if (this.#taken.has(slot)) return false;
     const meant = this.replay.history.pairOf(slot) ?? slot;
-    return !this.#taken.has(meant) && !this.replay.isSkipped(meant);
+    return (
+      !this.#taken.has(meant) && !this.replay.history.isSkippedAt(meant, this.replay.now.place)
+    );
   }
 
   /** The running tasks, without the steps that wait for one of these held tasks. */
@@ -331,14 +335,14 @@ export class Steps {
    */
   async #perform(asked: Task, inner: readonly string[]): Promise<unknown> {
     const { around } = asked;
-    const slot = this.replay.slotOf(asked);
-    const task = slot === asked.slot ? asked : { ...asked, slot };
+    const task = this.replay.ask(asked);
+    const { slot } = task;
     const slots = new Set([asked.slot, slot]);
     this.#begin(task, task.callee === undefined);
     for (const one of slots) this.#taken.add(one);
     for (const scope of scopesOf(around)) scope.inner.push(...slots);
     const replayed = this.#replay(task);
-    this.gate?.waits.ask?.(asked, this.#isAhead && !replayed && !this.replay.isBehind);
+    this.gate?.waits.ask?.(asked, this.#isAhead && !replayed && !this.replay.now.isBehind);
     const held = replayed === undefined ? this.replay.admit(task) : undefined;
     const verdict = held && (await held);
     if (verdict === "passed") return false;
@@ -356,7 +360,7 @@ export class Steps {
     );
     if (replayed === undefined && this.#isAlone(task, this.gate?.waits.resting)) {
       // An earlier attempt, on other code, may have got beyond a marker or an added task.
-      this.#isAhead ||= task.role !== "changed" && !this.replay.isBehind;
+      this.#isAhead ||= task.role !== "changed" && !this.replay.now.isBehind;
       this.journal.flushSoon();
     }
     if ("kind" in end) return this.#resultOf(task, end);
@@ -404,7 +408,7 @@ export class Steps {
       .then(() => this.#assertWanted(around));
   }
 
-  #replay(task: Task): Promise<StepRecord | StepFailure> | undefined {
+  #replay(task: Asked): Promise<StepRecord | StepFailure> | undefined {
     const name = this.#nameOf(task);
     const record = this.journal.get(name);
     this.journal.reach(name);
@@ -435,8 +439,9 @@ export class Steps {
     const startedAtMs = Date.now();
     const key = task.callee === undefined ? "" : this.#keyOf(name);
     const started = this.#calls.start(task, name, () => {
-      const number = this.replay.isBehind ? this.replay.lastDelivered : this.journal.lastNumber;
-      return { ...factsOf(task), number, startedAtMs, key };
+      const number = this.replay.now.isBehind ? this.replay.lastDelivered : this.journal.lastNumber;
+      const outline = this.replay.now.outline.take();
+      return { ...factsOf(task), number, startedAtMs, key, outline };
     });
     if (started !== undefined) await started.finally(this.#run.pause());
     this.#assertWanted(task.around);
@@ -452,7 +457,7 @@ export class Steps {
     if ("error" in settled && settled.error instanceof Halt) throw settled.error;
     this.openTasks.delete(task);
     // A task that was added between recorded ones is delivered there in every attempt.
-    const place = this.replay.isBehind
+    const place = this.replay.now.isBehind
       ? { number: this.replay.lastDelivered, rank: this.journal.nextRank() }
       : { number: this.journal.nextNumber() };
     const failure = "error" in settled ? failureOf(settled.error, task.site) : undefined;
@@ -476,7 +481,8 @@ export class Steps {
     const sealInner = (): Promise<void> | undefined =>
       callee === undefined ? this.#nested.seal(facts.within ?? name) : undefined;
     if ("value" in settled || isOaaSError(settled.error)) {
-      const outline = this.replay.outline.take(task);
+      const hasOutline = this.gate && (task.send ?? (task.role === "step" && !task.around));
+      const outline = hasOutline ? this.replay.now.outline.take() : undefined;
       const record = { ...this.#recordOf(task, settled, facts), outline };
       await sealInner();
       if (callee !== undefined) await this.#calls.end(task, name, record, this.#isAlone(task));

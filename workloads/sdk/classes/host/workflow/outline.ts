@@ -1,14 +1,15 @@
-// Compares the source text of a workflow with that of the version which has recorded a step.
+// Compares the source text of a durable method with that of the version which has recorded a task.
 //
 // Records show only the past. They cannot tell a removed step from one that comes back later under
-// another name, or from one that a call has replaced. So the first step of each revision also
-// records an outline of the method: for each call in its text, a hash of the function's name, and
-// one of the string that the arguments begin with. Text outside the method is not seen.
+// another name or as a call, nor a changed call from an added one. So the first step, call or send
+// of each revision also records an outline of the method: for each call in its text, a hash of the
+// function's name, and one of the string that the arguments begin with. Text outside the method is
+// not seen.
 import type { MethodCall } from "../method-call.ts";
 import { digestOf } from "../nested/keys.ts";
-import type { History, PastTask } from "../steps/history.ts";
+import type { Past, PastTask } from "../steps/history.ts";
 import type { Journal } from "../steps/journal.ts";
-import type { Task } from "../steps/task.ts";
+import { methodOf, type Task } from "../steps/task.ts";
 
 /** Matches a call. The last group is set if its string is only the beginning of a name. */
 const SITE = /\b(\w+)\s*\(\s*(?:(["'`])(.*?)(?:(\$\{|\2\s*\+)|\2))?/g;
@@ -27,7 +28,8 @@ interface Site {
 
 /** How the text has changed since a step was recorded. */
 interface Edit {
-  /** The codes of the vanished calls that named the step. */
+  /** The codes of all calls at that time, and of the vanished ones that named the step. */
+  readonly old: readonly string[];
   readonly lost: readonly string[];
   readonly gained: readonly Site[];
   readonly hasLostBranch: boolean;
@@ -35,29 +37,35 @@ interface Edit {
 
 const sitesByMethod = new WeakMap<object, readonly Site[]>();
 
-/** The outlines of one workflow. */
+/** The outlines of one durable call. */
 export class Outline {
   readonly #sites: readonly Site[];
+  readonly #codes: readonly string[];
   readonly #journal: Journal;
   /** Set by `take`. */
   #isTaken = false;
 
-  constructor({ target, name, options }: MethodCall, journal: Journal) {
-    this.#sites = options.workflow === true ? sitesOf(Reflect.get(target.prototype, name)) : [];
+  constructor({ target, name }: MethodCall, journal: Journal) {
+    this.#sites = sitesOf(Reflect.get(target.prototype, name));
+    this.#codes = this.#sites.map(({ code }) => code);
     this.#journal = journal;
   }
 
-  /** The outline that the result of this task must carry, if any. */
-  take({ role, around }: Task): string | undefined {
-    if (this.#isTaken || role !== "step" || around !== undefined) return undefined;
+  /** The outline that the next record must carry, if any. */
+  take(): string | undefined {
+    const isDue = !this.#isTaken && this.#recordedBy(this.#journal.revision) === undefined;
     this.#isTaken = true;
-    const hasNames = this.#sites.some(({ name }) => name !== "");
-    if (!hasNames || this.#recordedBy(this.#journal.revision) !== undefined) return undefined;
-    return this.#sites.map(({ code }) => code).join("");
+    return isDue ? this.#codes.join("") : undefined;
+  }
+
+  /** Whether the text has gained or lost a call of this task's method since `past` was recorded. */
+  hasOtherCount({ record }: PastTask, task: Task): boolean {
+    const old = this.#recordedBy(record.revision)?.match(CODE) ?? this.#codes;
+    return countOf(task, old) !== countOf(task, this.#codes);
   }
 
   /** The name of a step that the method has gained while it lost this one, and has yet to run. */
-  successorOf(past: PastTask, history: History): string | undefined {
+  successorOf(past: PastTask, history: Past): string | undefined {
     const { lost, gained } = this.#editSince(past);
     return gained
       .filter(({ name }) => name !== "" && history.get(name) === undefined)
@@ -71,16 +79,29 @@ export class Outline {
   isOnlyRemoved(past: PastTask, next: readonly Task[]): boolean {
     const { lost, gained, hasLostBranch } = this.#editSince(past);
     if (hasLostBranch && next.length > 0) return false;
-    const isInText = ({ callee, send, slot }: Task): boolean => {
-      const names = namesOf(callee?.method ?? send?.call?.fn ?? slot);
+    const isInText = (task: Task): boolean => {
+      const names = namesOf(methodOf(task) ?? task.slot);
       return this.#sites.some((site) => names.includes(site.callee) || names.includes(site.name));
     };
-    return lost.length > 0 && gained.length === 0 && next.every(isInText);
+    const isLost = past.state === "finished" && lost.length > 0;
+    return isLost && gained.length === 0 && next.every(isInText);
+  }
+
+  /**
+   * Whether the method has lost this step, and has a call or send of this task's method at a later
+   * place than before. The function of the step may have called one of the same name.
+   */
+  mayReplace(past: PastTask, task: Task): boolean {
+    const { old, lost } = this.#editSince(past);
+    const hasGained = (first: string): boolean =>
+      countOf(task, this.#codes, first) > countOf(task, old, first);
+    return lost.length > 0 && ["", ...this.#codes].some(hasGained);
   }
 
   #editSince({ slot, record }: PastTask): Edit {
     const outline = record.role === "step" ? this.#recordedBy(record.revision) : undefined;
-    const left = [...(outline?.match(CODE) ?? [])];
+    const old = outline?.match(CODE) ?? [];
+    const left = [...old];
     const gained: Site[] = [];
     for (const site of this.#sites) {
       const at = left.indexOf(site.code);
@@ -89,7 +110,7 @@ export class Outline {
     }
     const hashes = namesOf(slot).map(hashOf);
     const lost = left.filter((code) => hashes.includes(code.slice(HASH_LENGTH)));
-    return { lost, gained, hasLostBranch: left.some((code) => code.startsWith(hashOf("if"))) };
+    return { old, lost, gained, hasLostBranch: left.some((code) => code.startsWith(hashOf("if"))) };
   }
 
   #recordedBy(revision: string | undefined): string | undefined {
@@ -113,6 +134,12 @@ function sitesOf(method: () => unknown): readonly Site[] {
   );
   sitesByMethod.set(method, sites);
   return sites;
+}
+
+/** How many sites name the method of this task, after the first one with the code `first`. */
+function countOf(task: Task, codes: readonly string[], first = ""): number {
+  const hash = hashOf(methodOf(task) ?? "");
+  return codes.slice(codes.indexOf(first) + 1).filter((one) => one.includes(hash)).length;
 }
 
 /** The ways in which a site can give this name. */
