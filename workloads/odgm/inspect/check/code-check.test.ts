@@ -216,4 +216,7 @@ it("accepts only the code that serves alone", () => {
   fn.codeRevision = "new,newer";
   expect(acceptanceOf(call, "place")).toBeUndefined();
   expect(() => acceptCode(call, "place", [])).toThrow("when its rollout has ended");
+  fn.workflow = false;
+  acceptCode(call, "place", []);
+  expect(acceptanceOf(call, "place")).toEqual({ acceptsCode: true, decisions: [] });
 });

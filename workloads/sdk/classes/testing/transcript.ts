@@ -1,4 +1,5 @@
 // Plays the transcripts of host/workflow/testdata, whose README has the commands.
+import { hash } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import { runInThisContext } from "node:vm";
 
@@ -34,7 +35,7 @@ class Player {
   readonly #isWorkflow: boolean;
   /** The results that the target keeps, by key. */
   readonly #receipts = new Map<string | undefined, string>();
-  #code = "";
+  #revision = "";
   /** What the current attempt has done, and its command and flags. */
   #events: string[] = [];
   #flags = "";
@@ -92,7 +93,7 @@ class Player {
     const head = `(scopeOf) => async function () { const ${names} = scopeOf(this);`;
     const methodOf = runInThisContext(`${head} ${statements.join("\n")} }`, "flow.js");
     this.#job.replaceMethod((toolsOf) => methodOf((self: never) => scopeOf(toolsOf(self))));
-    this.#code = code;
+    this.#revision = hash("sha256", code).slice(0, 16);
   }
 
   async #attempt(command: "attempt" | "check", flags: string): Promise<void> {
@@ -108,9 +109,9 @@ class Player {
     };
     const before = new Map(job.records);
     [job.terms, this.#flags] = [terms, flags];
-    const ended = await job.attempt({ revision: this.#code });
+    const ended = await job.attempt({ revision: this.#revision });
     for (const start of ended.report?.suspension?.open?.starts ?? []) {
-      const { name, result } = renderStart(start, this.#code, this.#nowMs);
+      const { name, result } = renderStart(start, this.#revision, this.#nowMs);
       job.records.set(name, result);
     }
     // A check stores nothing.
