@@ -168,24 +168,25 @@ export class Steps {
     const label = `step ${JSON.stringify(name)}`;
     this.assertUnused(name, label);
     const around = this.#bodies.scope;
-    const root = around?.root ?? name;
     if (around === undefined && this.#isAhead) this.#newSteps.add(name);
-    const unstored = options.fresh === true ? [] : undefined;
-    const scope: Scope = {
-      name,
-      root,
-      around,
-      unstored,
-      inner: [],
-      open: new Set(),
-      state: "running",
-    };
-    const effect = (): Promise<unknown> =>
-      this.#bodies.run(scope, body, this.#keyOf(name), options).catch((cause: unknown) => {
-        this.onStepFailed?.(name);
+    const inner: string[] = [];
+    // A step that is paired with another one has that one's key, and so have the calls inside it.
+    const effect = (slot: string): Promise<unknown> => {
+      const scope: Scope = {
+        name: slot,
+        root: around?.root ?? slot,
+        around,
+        unstored: options.fresh === true ? [] : undefined,
+        inner,
+        open: new Set(),
+        state: "running",
+      };
+      return this.#bodies.run(scope, body, this.#keyOf(slot), options).catch((cause: unknown) => {
+        this.onStepFailed?.(slot);
         this.#calls.explainFailure(scope, cause);
         throw cause;
       });
+    };
     const task: Task = {
       slot: name,
       label,
@@ -195,7 +196,7 @@ export class Steps {
       site: siteOf(label),
       effect,
     };
-    return await this.#track(around, this.#perform(task, scope.inner));
+    return await this.#track(around, this.#perform(task, inner));
   }
 
   /**
