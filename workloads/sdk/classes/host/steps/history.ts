@@ -73,6 +73,8 @@ export class History {
   /** The numbers that `reserve` has given to slots. */
   readonly #reserved = new Map<unknown, number>();
   readonly #guardsWrites: boolean;
+  /** The names of the calls and sends, by slot. Set by the first `nameOf`. */
+  #names: ReadonlyMap<string, string> | undefined;
 
   constructor(journal: Journal, { holds = false, workflow }: Partial<AttemptTerms> = {}) {
     this.#journal = journal;
@@ -141,12 +143,8 @@ export class History {
 
   /** The name of a task in an operator's decisions (api/workload/oaas/calls/decisions.ts). */
   nameOf(past: PastTask): string {
-    const { method, within } = past.record;
-    if (method === undefined) return titleOf(past);
-    const all = [...this.#tasks.values()]
-      .filter(({ record }) => record.method === method && record.within === within)
-      .sort((a, b) => a.number - b.number);
-    return `${within === undefined ? "" : `${within}/`}${method}#${all.indexOf(past) + 1}`;
+    this.#names ??= callNamesOf([...this.#tasks.values()]);
+    return this.#names.get(past.slot) ?? titleOf(past);
   }
 
   /** A name for a new marker that begins with `name`, and that no step or marker has. */
@@ -308,6 +306,19 @@ export function titleOf({ slot, record }: PastTask): string {
 /** Whether two slots are those of equal calls or sends, which differ only in their numbers. */
 export function isEqual(one: string, other: string): boolean {
   return CALL_SLOT.test(one) && CALL_SLOT.exec(one)?.[1] === CALL_SLOT.exec(other)?.[1];
+}
+
+function callNamesOf(tasks: readonly PastTask[]): ReadonlyMap<string, string> {
+  const counts = new Map<string, number>();
+  const names = new Map<string, string>();
+  for (const { slot, record } of tasks.toSorted((a, b) => a.number - b.number)) {
+    const { method, within } = record;
+    if (method === undefined) continue;
+    const name = within === undefined ? method : `${within}/${method}`;
+    counts.set(name, (counts.get(name) ?? 0) + 1);
+    names.set(slot, `${name}#${counts.get(name)}`);
+  }
+  return names;
 }
 
 function slotOf(name: string): string {

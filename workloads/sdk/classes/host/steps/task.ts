@@ -109,8 +109,15 @@ export function methodOf({ callee, send }: Task): string | undefined {
   return callee?.method ?? send?.call?.fn;
 }
 
-/** The name of a task in an operator's decisions, without the number of a call or send. */
-export function kindNameOf(task: Task): string {
+/** The name of a task in an operator's decisions. It is one of `asked`, or comes after them. */
+export function numberedNameOf(task: Task, asked: ReadonlyMap<Error, Task>): string {
+  const name = kindNameOf(task);
+  if (task.role !== undefined) return name;
+  const all = [...asked.values(), task].filter((one) => kindNameOf(one) === name);
+  return `${name}#${all.findIndex(({ site }) => site === task.site) + 1}`;
+}
+
+function kindNameOf(task: Task): string {
   const method = methodOf(task);
   if (method === undefined) return task.title ?? task.slot;
   return task.around === undefined ? method : `${task.around.root}/${method}`;

@@ -2,7 +2,7 @@
 // what an operator has accepted. Only replay.ts changes it.
 import type { MethodCall } from "../method-call.ts";
 import type { Past, PastTask } from "../steps/history.ts";
-import { isWait, kindNameOf, type Task } from "../steps/task.ts";
+import { isWait, numberedNameOf, type Task } from "../steps/task.ts";
 import type { Outline } from "./outline.ts";
 
 /** A task that the method has asked for. */
@@ -47,6 +47,8 @@ export class Situation {
   hasEnded = false;
   /** The choices so far, in words. */
   readonly notes = new Set<string>();
+  /** The answers of `nameOf`, by `site`. A named decision compares each task with each record. */
+  readonly #names = new Map<Error, string>();
 
   constructor(what: Situation["what"], history: Past, outline: Outline) {
     this.what = what;
@@ -77,9 +79,8 @@ export class Situation {
 
   /** The name of a task in an operator's decisions, such as "pay#2". It may be the next one. */
   nameOf(task: Task): string {
-    const all = [...this.asked.values(), task].filter((it) => kindNameOf(it) === kindNameOf(task));
-    const number = all.findIndex(({ site }) => site === task.site) + 1;
-    return task.role === undefined ? `${kindNameOf(task)}#${number}` : kindNameOf(task);
+    if (!this.#names.has(task.site)) this.#names.set(task.site, numberedNameOf(task, this.asked));
+    return this.#names.get(task.site) ?? "";
   }
 
   /** Whether the operator has given this decision, for these tasks or for their whole method. */
