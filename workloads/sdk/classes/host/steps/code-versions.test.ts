@@ -92,3 +92,16 @@ it("a changed variable does not repeat a nested call with another argument", asy
   expect((await job.attempt(RESIZED)).report?.isCodeChanged).toBe(true);
   expect(job.requests).toEqual(["pay", "commit"]);
 });
+
+it("a dry run shows what an acceptance would run after a variable has changed", async () => {
+  let name = "mail";
+  const job = new ScriptedCall({ workflow: true }, async ({ step }) => {
+    await step(name, () => null);
+    throw new Error("cut off");
+  });
+  job.terms = { ...SEEDED, workflow: { secret: "s" } };
+  await job.attempt(FIRST);
+  name = "email";
+  job.terms = { ...job.terms, acceptsCode: true, isCheck: true };
+  expect((await job.attempt(RESIZED)).report?.decision).toContain('runs step "email" now');
+});

@@ -73,11 +73,14 @@ export class History {
   /** The numbers that `reserve` has given to slots. */
   readonly #reserved = new Map<unknown, number>();
   readonly #guardsWrites: boolean;
+  readonly #isDryRun: boolean;
   /** The names of the calls and sends, by slot. Set by the first `nameOf`. */
   #names: ReadonlyMap<string, string> | undefined;
 
-  constructor(journal: Journal, { holds = false, workflow }: Partial<AttemptTerms> = {}) {
+  constructor(journal: Journal, terms: Partial<AttemptTerms> = {}) {
+    const { holds = false, workflow } = terms;
     this.#journal = journal;
+    this.#isDryRun = terms.isCheck === true && terms.acceptsCode === true;
     this.#guardsWrites = workflow !== undefined || (holds && !readYield(journal));
     // Without a seed, the wait at which the call has stopped has no record.
     const wait = workflow?.wait?.kind === "call" ? undefined : workflow?.wait?.name;
@@ -103,9 +106,13 @@ export class History {
     return this.#journal.lastNumber;
   }
 
-  /** Whether the running code is known to have recorded this task. */
+  /**
+   * Whether the running code is known to have recorded this task. If that code may take another
+   * path, a dry run takes it for an edit, as the acceptance does when it has waited in vain.
+   */
   isOfThisCode({ record }: PastTask): boolean {
-    return isSameCode(record, this.#journal);
+    const mayDiverge = this.divergences > 0 || record.revision !== this.#journal.revision;
+    return !(this.#isDryRun && mayDiverge) && isSameCode(record, this.#journal);
   }
 
   get(slot: string): PastTask | undefined {
