@@ -1,7 +1,7 @@
 import { expect, it } from "@jest/globals";
 
 import { parseAttemptTerms, renderAttemptTerms } from "./attempts.ts";
-import { decodeDecisions, flagOf, problemOfDecisions } from "./decisions.ts";
+import { decodeDecisions, fittingDecisions, flagOf, problemOfDecisions } from "./decisions.ts";
 
 const DECISIONS = ["skip pay#1", "same charge, card=grüß"];
 
@@ -34,4 +34,23 @@ it.each([
   ["run Anna's $tep", `--run 'Anna'\\''s $tep'`],
 ])("prints %s for a shell", (decision, flag) => {
   expect(flagOf(decision)).toBe(flag);
+});
+
+it.each([
+  ["run pay#2", true],
+  ["run pay", true],
+  ["run pay#3", false],
+  ["run mail", false],
+  ["skip mail", true],
+  ["skip email", false],
+  ["same email=mail", true],
+  ["same mail=email", false],
+  ["same pay=pay", true],
+  ["same a=b=c=d", true],
+])("%j fits a call: %s", (decision, fits) => {
+  const [asked, recorded] = [
+    ["pay#1", "pay#2", "email", "a=b"],
+    ["pay#1", "mail", "c=d"],
+  ];
+  expect(fittingDecisions([decision], asked, recorded)).toEqual(fits ? [decision] : []);
 });

@@ -19,6 +19,44 @@ export function problemOfDecisions(decisions: readonly string[]): string | undef
   return `the decisions have over ${ENCODED_LENGTH_MAX} characters: name a method without #N`;
 }
 
+/** Whether a decision of this kind names these tasks, by their numbers or by their method. */
+export function hasDecision(
+  all: readonly string[],
+  kind: string,
+  tasks: readonly string[],
+): boolean {
+  return [tasks, tasks.map(withoutNumber)].some((form) =>
+    all.includes(`${kind} ${form.join("=")}`),
+  );
+}
+
+/** Whether a decision takes some task for this recorded one. */
+export function claimsRecord(all: readonly string[], record: string): boolean {
+  const ends = [record, withoutNumber(record)].map((name) => `=${name}`);
+  return all.some((one) => one.startsWith("same ") && ends.some((end) => one.endsWith(end)));
+}
+
+/** The decisions whose tasks a call has. Any other is misspelt, or meant for other calls. */
+export function fittingDecisions(
+  all: readonly string[],
+  asked: readonly string[],
+  recorded: readonly string[],
+): readonly string[] {
+  const tasks = [...asked, ...asked.map(withoutNumber)];
+  const records = new Set([...recorded, ...recorded.map(withoutNumber)]);
+  const isRecordAfter = (start: string, one: string): boolean =>
+    one.startsWith(start) && records.has(one.slice(start.length));
+  return all.filter(
+    (one) =>
+      isRecordAfter("skip ", one) ||
+      tasks.some((task) => one === `run ${task}` || isRecordAfter(`same ${task}=`, one)),
+  );
+}
+
+function withoutNumber(task: string): string {
+  return task.replace(/#\d+$/, "");
+}
+
 /** The form of decisions in a header or a query parameter. It has no white space. */
 export function encodeDecisions(decisions: readonly string[]): string {
   return decisions.map(encodeURIComponent).join(",");

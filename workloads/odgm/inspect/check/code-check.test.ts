@@ -217,6 +217,7 @@ it("accepts only the code that serves alone", () => {
   expect(acceptanceOf(call, "place")).toBeUndefined();
   expect(() => acceptCode(call, "place", [])).toThrow("when its rollout has ended");
   fn.workflow = false;
+  expect(() => acceptCode(call, "place", ["skip a"])).toThrow("when its rollout has ended");
   acceptCode(call, "place", []);
   expect(acceptanceOf(call, "place")).toEqual({ acceptsCode: true, decisions: [] });
 });

@@ -27,17 +27,17 @@ interface Permission {
 /** By partition and call, the oldest first. Times are on the monotonic clock. */
 const accepted = new WeakMap<object, Map<string, Permission>>();
 
-/** Throws during a rollout, in which a workflow can meet either version of its method. */
+/** Throws during a rollout, in which a call can meet either version of its method. */
 export function checkOneRevision(at: Pick<Place, "collection">, fn: string): void {
-  const isWorkflow = at.collection.functions.find(fn)?.workflow === true;
-  if (!isWorkflow || !revisionOf(at, fn).includes(",")) return;
+  if (!revisionOf(at, fn).includes(",")) return;
   const text = `several versions of ${at.collection.name} are serving`;
   throw refuse("INVALID_REQUEST", `${text}: accept the code when its rollout has ended`);
 }
 
 /** Gives the permission to a call of this method. Throws a refusal. */
 export function acceptCode(at: Place, fn: string, decisions: readonly string[]): void {
-  checkOneRevision(at, fn);
+  // A plain acceptance records no choice for a durable call that stays on its code.
+  if (decisions.length > 0 || at.collection.functions.find(fn)?.workflow) checkOneRevision(at, fn);
   const nowMs = memberClock.monotonicMs();
   const calls = accepted.get(at.invocations) ?? new Map<string, Permission>();
   accepted.set(at.invocations, calls);

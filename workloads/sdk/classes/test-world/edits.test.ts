@@ -341,7 +341,7 @@ describe("edits keep their effects apart:", () => {
       "a skipped step answers no later one": [
         [inTurn(audit, "a"), inTurn("a", audit)],
         ["audit"],
-        'has run "audit" before an earlier wait',
+        'has run "audit" at an earlier place',
       ],
       "a skipped read answers no later one": [
         [inTurn(({ stock }) => stock.count(), audit, "a"), inTurn(audit, "a", tell)],

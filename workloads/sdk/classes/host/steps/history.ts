@@ -138,7 +138,14 @@ export class History {
     return [...this.#writes.values()].filter(({ record }) => !this.#isInClosedStep(record));
   }
 
-  /** Those of them that a call must not repeat with another argument. */
+  /** The writes of other code inside the steps that this attempt has answered from a record. */
+  closedWrites(): readonly PastTask[] {
+    return [...this.#writes.values()].filter(
+      (past) => this.#isInClosedStep(past.record) && !this.isOfThisCode(past),
+    );
+  }
+
+  /** The unreached writes that a call must not repeat with another argument. */
   guardedWrites(): readonly PastTask[] {
     return this.#guardsWrites ? this.unreachedWrites() : [];
   }
@@ -152,6 +159,11 @@ export class History {
   nameOf(past: PastTask): string {
     this.#names ??= callNamesOf([...this.#tasks.values()]);
     return this.#names.get(past.slot) ?? titleOf(past);
+  }
+
+  /** The names of all tasks. */
+  get names(): readonly string[] {
+    return [...this.#tasks.values()].map((past) => this.nameOf(past));
   }
 
   /** A name for a new marker that begins with `name`, and that no step or marker has. */

@@ -3,7 +3,7 @@
 import { STEP_BYTES_MAX } from "#api/workload/oaas/calls/durable.ts";
 
 import { decodeValue } from "../../state/revive.ts";
-import { encodeValue } from "../../state/values.ts";
+import { encodeValue, type Encoded } from "../../state/values.ts";
 import type { MethodCall } from "../method-call.ts";
 import type { Journal } from "../steps/journal.ts";
 import { RESERVED_PREFIX } from "../steps/options.ts";
@@ -46,11 +46,6 @@ export async function acceptedInput(
   const form = isSame || !fits ? wordOf(isSame ? RAW : PARSE) : after;
   journal.stage(NAME, "the argument", { ...form, kind: "read" });
   return parsed;
-}
-
-interface Encoded {
-  readonly json: string;
-  readonly note: string;
 }
 
 function wordOf(word: string): Encoded {

@@ -65,14 +65,12 @@ export class ConcurrentWaits implements WaitRules {
   #caughtUp: Promise<void> | undefined;
 
   constructor(what: MethodCall, run: Run, steps: Steps, news: NonNullable<WorkflowTerms["news"]>) {
-    const inbox = new Inbox(what, steps, news);
-    const interruption = new Interruption(steps.journal, inbox);
+    const inbox = (this.#inbox = new Inbox(what, steps, news));
+    const interruption = (this.interruption = new Interruption(steps.journal, inbox));
     const { patienceMs = PATIENCE_MS } = what.world;
-    this.interruption = interruption;
     this.#what = what;
     this.#run = run;
     this.#steps = steps;
-    this.#inbox = inbox;
     this.#mustAsk = news.mustAsk;
     this.#waker = new Waker({ run, steps, inbox, interruption, patienceMs, mustAsk: news.mustAsk });
   }
@@ -255,19 +253,14 @@ export class ConcurrentWaits implements WaitRules {
   }
 
   /** Makes a nested call. Once its target has stored it, it is repeated only when it is due. */
-  async #call(
-    request: Request,
-    effect: () => Promise<unknown>,
-    names: TaskNames,
-  ): Promise<unknown> {
-    const { task } = request;
+  async #call<T>(request: Request, effect: () => Promise<T>, names: TaskNames): Promise<T> {
     const { name, key } = names;
     const inbox = this.#inbox;
     let turn: Turn | undefined;
     let position = 0;
     const rest = async (isPolled: boolean, mustAsk: boolean): Promise<void> => {
       turn?.end();
-      request.tell ??= this.#teller(task, names);
+      request.tell ??= this.#teller(request.task, names);
       request.known?.resolve();
       // While the interruption is pending, the waker passes it on.
       const isDecided = this.interruption.pendingSinceMs === undefined;
@@ -275,7 +268,7 @@ export class ConcurrentWaits implements WaitRules {
         await request.tell();
       const start = { kind: "call" as const, name, atMs: 0, afterMs: 0, isPolled };
       const child = { key, position, askedAtMs: mustAsk ? undefined : inbox.news.nowMs };
-      turn = await this.#waker.rest({ task, start, child });
+      turn = await this.#waker.rest({ task: request.task, start, child });
       position = inbox.mark(endMarkOf(key))?.position ?? 0;
     };
     const mark = inbox.mark(startMarkOf(name)) ?? inbox.mark(endMarkOf(key));

@@ -42,10 +42,7 @@ export interface OpenRequest {
 }
 
 /** The slots of the tasks that throw the interruption, and of those that are told of it. */
-interface Decision {
-  readonly thrown: readonly string[];
-  readonly told: readonly string[];
-}
+type Decision = Readonly<Record<"thrown" | "told", readonly string[]>>;
 
 /** The interruption as one attempt sees it. */
 export class Interruption {

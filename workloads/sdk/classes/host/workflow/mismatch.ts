@@ -47,8 +47,13 @@ export function placed(now: Situation, task: Task): string {
   return [now.nameOf(task), sourceOf([task.site]) ?? []].flat().join(" at ");
 }
 
-/** The workflow has asked for a task that has no record, before it has reached the missing ones. */
-export function addedTask(now: Situation, task: Task): CodeChanged {
+/**
+ * The workflow has asked for a task that has no record, before it has reached the missing ones. Or
+ * else a call would take effect beside `made`, which an earlier attempt has made.
+ */
+export function addedTask(now: Situation, task: Task, made?: PastTask): CodeChanged {
+  const first = `make the recorded call first, or give this one its result with ${ACCEPT}`;
+  if (made !== undefined) return behind(now, eventsOf(task, made), first, [made]);
   const twin = now.missing.find((past) => isTwin(task, past));
   // A new bug inside a `try` shows as the first task of its `catch`.
   const revert = `revert the edit if it should not get to ${sourceOf([task.site]) ?? "there"}`;
@@ -63,15 +68,15 @@ export function addedTask(now: Situation, task: Task): CodeChanged {
 export function removedTask(now: Situation, missing: readonly PastTask[]): CodeChanged {
   const [[first], [task]] = [missing, now.held];
   const name = first?.record.method ?? (first?.record.role ? first.slot : "it");
-  const fix = `keep the removed code inside if (!(${markerOf(`without ${name}`)})) { ... }`;
-  const events = task ? eventsOf(task) : ["has ended"];
-  return behind(now, events, `${fix}, or use ${ACCEPT}`, missing);
+  const fix = `${bothPlaces(name)}; or use ${ACCEPT}, after which a moved call runs again`;
+  return behind(now, task ? eventsOf(task) : ["has ended"], fix, missing);
 }
 
-/** `task` is the first added one, or else the last that the method has asked for. */
-export function otherPath(now: Situation, task: Task | undefined): Diverged {
-  const path = `has taken another path on unchanged code, to ${task ? placed(now, task) : "none"}`;
-  return new Diverged(`${now.what.name} ${path}, instead of ${namesOf(now.missing)}: ${INTO_STEP}`);
+/** `task` is the first added one, or the last that the method has asked for, unless it has ended. */
+export function otherPath(now: Situation, task: Task | undefined): CodeChanged {
+  const path = `another path on unchanged code, to ${task ? placed(now, task) : "its end"}`;
+  const text = `${now.what.name} has taken ${path}, instead of ${namesOf(now.missing)}: ${INTO_STEP}`;
+  return task ? new Diverged(text) : new CodeChanged(text);
 }
 
 /** The workflow has ended before its records did. `end` says how, or has what it has thrown. */
@@ -85,19 +90,11 @@ export function earlyEnd(now: Situation, end: string | { readonly error: unknown
   return behind(now, [event, thrown], `correct or revert that code, or ${fix}`, now.missing, cause);
 }
 
-/** A call would take effect beside `twin`, which an earlier attempt has made. */
-export function changedArgument(now: Situation, task: Task, twin: PastTask): CodeChanged {
-  const fix = `make the recorded call first, or give this one its result with ${ACCEPT}`;
-  return behind(now, eventsOf(task, twin), fix, [twin]);
-}
-
 /** A finished step has left its place, and this later task or new step may repeat its effect. */
 export function movedStep(now: Situation, past: PastTask, by: Task | string): CodeChanged {
-  const [old, marker] = [pastNameOf(past), markerOf(`without ${past.slot}`)];
   const next = typeof by === "string" ? `its new step ${JSON.stringify(by)}` : nameOf(by);
-  const text = `has run ${old} before an earlier wait, which ${next} may repeat`;
-  const fix = `keep the old place inside if (!(${marker})), and the new one inside if (${marker})`;
-  return new CodeChanged(`${now.what.name} ${text}: ${fix}; or use ${ACCEPT}`);
+  const text = `has run ${pastNameOf(past)} at an earlier place, which ${next} may repeat`;
+  return new CodeChanged(`${now.what.name} ${text}: ${bothPlaces(past.slot)}; or use ${ACCEPT}`);
 }
 
 type Options = Partial<{ skip: PastTask[]; same: readonly PastTask[]; run: Task[] }>;
@@ -114,8 +111,8 @@ export function undecided(now: Situation, task: Task, options: Options): CodeCha
   ];
   const retry = `oaas calls retry ${what.ref.cls} --method ${what.name} --error ${CODE_CHANGED}`;
   const doubt = `has come to ${placed(now, task)}, and cannot tell which record it has, if any`;
-  const start = [`${what.name} ${doubt}: decide with ${retry}`, ...now.named.map(flagOf)].join(" ");
-  const text = `${start} ${choices.map(([flag]) => flag).join(", or instead ")}`;
+  const flags = [...now.fitting.map(flagOf), choices.map(([flag]) => flag).join(", or instead ")];
+  const text = `${what.name} ${doubt}: decide with ${retry} ${flags.join(" ")}`;
   const values = choices.map(([, argument = "unknown"]) => argument).join(", ");
   return new CodeChanged(`${text}; the arguments of these tasks are ${values}`, text);
 }
@@ -148,6 +145,12 @@ function behind(
 
 function namesOf(tasks: readonly PastTask[], name = pastNameOf): string {
   return tasks.slice(0, NAMED_MAX).map(name).join(", ");
+}
+
+/** The advice for a task that has left its place. */
+function bothPlaces(name: string): string {
+  const marker = markerOf(`without ${name}`);
+  return `keep the old place inside if (!(${marker})), and a new one inside if (${marker})`;
 }
 
 function markerOf(name: string): string {

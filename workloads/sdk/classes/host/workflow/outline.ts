@@ -15,6 +15,7 @@ import { methodOf, type Task } from "../steps/task.ts";
 const SITE = /\b(\w+)\s*\(\s*(?:(["'`])(.*?)(?:(\$\{|\2\s*\+)|\2))?/g;
 /** Matches a choice between two paths. Each counts as a call of `if`. */
 const BRANCH = /\b(?:else|case|catch)\b|\?(?!\.)|&&|\|\|/g;
+const WAIT = /^(?:sleep|until)/;
 const HASH_LENGTH = 4;
 const CODE = /.{8}/g;
 const MORE = "...";
@@ -28,8 +29,7 @@ interface Site {
 
 /** How the text has changed since a step was recorded. */
 interface Edit {
-  /** The codes of all calls at that time, and of the vanished ones that named the step. */
-  readonly old: readonly string[];
+  /** The codes of the vanished calls that named the step. */
   readonly lost: readonly string[];
   readonly gained: readonly Site[];
   readonly hasLostBranch: boolean;
@@ -59,9 +59,8 @@ export class Outline {
   }
 
   /** Whether the text has gained or lost a call of this task's method since `past` was recorded. */
-  hasOtherCount({ record }: PastTask, task: Task): boolean {
-    const old = this.#recordedBy(record.revision)?.match(CODE) ?? this.#codes;
-    return countOf(task, old) !== countOf(task, this.#codes);
+  hasOtherCount(past: PastTask, task: Task): boolean {
+    return countOf(task, this.#codesAt(past)) !== countOf(task, this.#codes);
   }
 
   /** The name of a step that the method has gained while it lost this one, and has yet to run. */
@@ -92,32 +91,43 @@ export class Outline {
    * place than before. The function of the step may have called one of the same name.
    */
   mayReplace(past: PastTask, task: Task): boolean {
-    const { old, lost } = this.#editSince(past);
-    const hasGained = (first: string): boolean =>
-      countOf(task, this.#codes, first) > countOf(task, old, first);
-    return lost.length > 0 && ["", ...this.#codes].some(hasGained);
+    return this.#editSince(past).lost.length > 0 && this.#hasGained(past, task);
   }
 
-  #editSince({ slot, record }: PastTask): Edit {
-    const outline = record.role === "step" ? this.#recordedBy(record.revision) : undefined;
-    const old = outline?.match(CODE) ?? [];
-    const left = [...old];
+  /** Whether this task may be a recorded call that has moved out of the function of its step. */
+  mayHaveLeftStep(past: PastTask, task: Task): boolean {
+    const isOnly = countOf(task, this.#codes) === 1;
+    return !this.hasOtherCount(past, task) && (isOnly || this.#hasGained(past, task));
+  }
+
+  /** Whether the text has more calls of this task's method than it had, in all or behind a wait. */
+  #hasGained(past: PastTask, task: Task): boolean {
+    const [old, codes] = [this.#codesAt(past), this.#codes];
+    const waits = this.#sites.filter(({ callee }) => WAIT.test(callee)).map(({ code }) => code);
+    return ["", ...waits].some((at) => countOf(task, codes, at) > countOf(task, old, at));
+  }
+
+  /** The outline of the code that has recorded a task. Without one, the text counts as unchanged. */
+  #codesAt({ record }: PastTask): readonly string[] {
+    return this.#recordedBy(record.revision)?.match(CODE) ?? this.#codes;
+  }
+
+  #editSince(past: PastTask): Edit {
+    const left = [...(past.record.role === "step" ? this.#codesAt(past) : this.#codes)];
     const gained: Site[] = [];
     for (const site of this.#sites) {
       const at = left.indexOf(site.code);
       if (at < 0) gained.push(site);
       else left.splice(at, 1);
     }
-    const hashes = namesOf(slot).map(hashOf);
+    const hashes = namesOf(past.slot).map(hashOf);
     const lost = left.filter((code) => hashes.includes(code.slice(HASH_LENGTH)));
-    return { old, lost, gained, hasLostBranch: left.some((code) => code.startsWith(hashOf("if"))) };
+    return { lost, gained, hasLostBranch: left.some((code) => code.startsWith(hashOf("if"))) };
   }
 
   #recordedBy(revision: string | undefined): string | undefined {
-    for (const [, record] of this.#journal.entries()) {
-      if (record.outline !== undefined && record.revision === revision) return record.outline;
-    }
-    return undefined;
+    const records = Array.from(this.#journal.entries(), ([, record]) => record);
+    return records.find((one) => one.outline !== undefined && one.revision === revision)?.outline;
   }
 }
 
@@ -126,12 +136,10 @@ function sitesOf(method: () => unknown): readonly Site[] {
   if (known !== undefined) return known;
   const source = String(method);
   const branches = " if()".repeat(source.match(BRANCH)?.length ?? 0);
-  const sites = [...(source + branches).matchAll(SITE)].map(
-    ([, callee = "", , text = "", more]) => {
-      const name = more === undefined ? text : text + MORE;
-      return { callee, name, code: hashOf(callee) + hashOf(name) };
-    },
-  );
+  const sites = Array.from((source + branches).matchAll(SITE), ([, callee = "", , text, more]) => {
+    const name = `${text ?? ""}${more === undefined ? "" : MORE}`;
+    return { callee, name, code: hashOf(callee) + hashOf(name) };
+  });
   sitesByMethod.set(method, sites);
   return sites;
 }

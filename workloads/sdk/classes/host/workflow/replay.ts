@@ -113,7 +113,7 @@ export class Replay {
   /** Notes that the method gets the outcome of a task. */
   deliver(task: Asked, isNewResult: boolean, number = 0): void {
     const { now } = this;
-    if (isNewResult && task.around === undefined) this.#endAcceptance();
+    if (isNewResult && task.around === undefined) now.accepts &&= !now.isWorkflow;
     this.lastDelivered = number;
     now.place = Math.max(now.place, number);
     if (isWait(task)) now.wait = number;
@@ -157,10 +157,6 @@ export class Replay {
       this.#apply(rules.decideAtEnd(this.now, thrown));
   }
 
-  #endAcceptance(): void {
-    this.now.accepts &&= this.#what.options.workflow !== true;
-  }
-
   #apply(ruling: rules.Ruling = []): void {
     if (ruling instanceof Diverged) this.history.noteDivergence();
     if (ruling instanceof CodeChanged) this.#parts.run.abandon(ruling);
@@ -176,6 +172,7 @@ export class Replay {
     else if (one.kind === "release") now.released = now.heldResult ?? now.released;
     else if (one.kind === "skip") {
       history.skip(one.past, one.before);
+      if (one.heir !== undefined) history.pair(one.heir, one.past.slot);
       const warning = `${name} ${one.note}, a sleep that its replay does not reach`;
       if (one.past.record.role === "sleep") world.warn(warning, ref);
     } else if (one.kind === "probe" && one.task.call !== undefined) {
@@ -186,7 +183,7 @@ export class Replay {
     } else if ("task" in one) {
       if (one.kind === "paired") history.pair(one.task.own, one.past.slot);
       if (one.kind === "insert") history.insert(one.task.own);
-      if (one.kind === "insert") this.#endAcceptance();
+      if (one.kind === "insert") now.accepts &&= !now.isWorkflow;
       const verdict = one.kind === "paired" || one.kind === "passed" ? one.kind : "run";
       if (verdict === "run") now.late.add(one.task);
       if (now.held.delete(one.task)) this.#verdicts.get(one.task)?.resolve(verdict);

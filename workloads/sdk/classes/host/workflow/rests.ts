@@ -44,12 +44,10 @@ export interface Due {
 /** The rests that are due: true conditions, then polls, then notices and deadlines by time. */
 export function dueOf(rests: readonly Rest[], inbox: Inbox, isIdle: boolean): readonly Due[] {
   const rankOf = ({ cause, atMs }: Due): number => (cause === "condition" ? -1 : atMs);
-  return rests
-    .flatMap(
-      (rest) =>
-        (rest.child ? dueChild(rest, rest.child, inbox, isIdle) : dueWait(rest, inbox)) ?? [],
-    )
-    .sort((a, b) => rankOf(a) - rankOf(b) || (a.position ?? 0) - (b.position ?? 0));
+  const dueOne = (rest: Rest): Due | [] =>
+    (rest.child ? dueChild(rest, rest.child, inbox, isIdle) : dueWait(rest, inbox)) ?? [];
+  const due = rests.flatMap(dueOne);
+  return due.sort((a, b) => rankOf(a) - rankOf(b) || (a.position ?? 0) - (b.position ?? 0));
 }
 
 function dueWait(rest: Rest, inbox: Inbox): Due | undefined {

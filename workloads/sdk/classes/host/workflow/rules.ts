@@ -7,6 +7,8 @@
 //
 // A durable method and the function of a step may take another path in each attempt. There a new
 // call is held only while other code has made an unreached one to the same method and object.
+import { claimsRecord } from "#api/workload/oaas/calls/decisions.ts";
+
 import { isOaaSError } from "../../errors.ts";
 import { isEqual, isTwin, NEVER, titleOf, type PastTask } from "../steps/history.ts";
 import { RESERVED_PREFIX } from "../steps/options.ts";
@@ -25,6 +27,7 @@ const DIVERGED_MS = 3_000;
  * - run, insert: a task starts although records are missing. `insert` also holds in later attempts.
  * - paired: a task uses the records and the key of `past`.
  * - skip: the code no longer has `past`, whose record answers no task after the result `before`.
+ *   The step `heir`, which comes behind a wait, will use that record.
  * - release: the method gets the result that is held.
  * - end: a check has found no mismatch.
  * - note: only tells the operator something, as any decision may.
@@ -32,7 +35,7 @@ const DIVERGED_MS = 3_000;
 export type Decision = { readonly note?: string } & (
   | { readonly kind: "passed" | "probe" | "run" | "insert"; readonly task: Asked }
   | { readonly kind: "paired"; readonly task: Asked; readonly past: PastTask }
-  | { readonly kind: "skip"; readonly past: PastTask; readonly before: number }
+  | { readonly kind: "skip"; readonly past: PastTask; readonly before: number; heir?: string }
   | { readonly kind: "release" | "end" | "note" }
 );
 /** An error parks the call. Undefined means that a rule does not apply. */
@@ -128,8 +131,9 @@ export function decideBesideLate(now: Situation): Ruling {
 
 /** When the method has ended before its records did. */
 export function decideAtEnd(now: Situation, thrown?: { readonly error: unknown }): Ruling {
-  const mayEnd = thrown ? now.accepts && isOaaSError(thrown.error) : now.accepts || isReverted(now);
+  const mayEnd = mayAssume(now) ? !thrown || isOaaSError(thrown.error) : !thrown && isReverted(now);
   if (mayEnd || hasLeftSleeps(now)) return doubtRemoved(now) ?? skip(now.missing, NEVER);
+  if (thrown === undefined && isUnchanged(now)) return why.otherPath(now, undefined);
   return why.earlyEnd(now, thrown ?? "has returned");
 }
 
@@ -153,7 +157,9 @@ function skipRemoved(now: Situation): Ruling {
   if (effects.length > 0 || now.hasEnded) {
     // Without a wait in between, an equal call that comes later is the same one in another order.
     const isAtWait = result !== undefined || [...now.held].some(isWait);
-    if (now.accepts) return skip(removed, isAtWait ? before : NEVER);
+    // So is one that `--same` names.
+    const isMoved = removed.some((past) => claimsRecord(now.named, history.nameOf(past)));
+    if (isMoved || mayAssume(now)) return skip(removed, isAtWait && !isMoved ? before : NEVER);
     if (result !== undefined) return [{ kind: "release" }];
     return now.hasEnded ? why.earlyEnd(now, "has ended") : why.removedTask(now, effects);
   }
@@ -161,6 +167,10 @@ function skipRemoved(now: Situation): Ruling {
   for (const past of removed) {
     const next = now.outline.successorOf(past, history);
     if (next === undefined) continue;
+    if (now.named.includes(`same ${next}=${past.slot}`))
+      return [
+        { kind: "skip", past, before: NEVER, heir: next, note: `gives "${next}" an old record` },
+      ];
     const isAllowed = now.named.length === 0 || now.named.includes(`run ${next}`);
     if (!now.accepts || !isAllowed) return why.movedStep(now, past, next);
     notes.push({ kind: "note", note: `takes "${next}" for a new step, which will run` });
@@ -184,7 +194,7 @@ function doubtRemoved(now: Situation): Ruling {
  * method's text has not gained or lost such a call.
  */
 function acceptPair(now: Situation): Ruling {
-  const added = now.accepts ? now.added.filter((task) => !now.isNamed("run", task)) : [];
+  const added = mayAssume(now) ? now.added.filter((task) => !now.isNamed("run", task)) : [];
   for (const task of added) {
     const [past, other] = twinsOf(now, task);
     if (!past || other || now.outline.hasOtherCount(past, task)) continue;
@@ -194,29 +204,40 @@ function acceptPair(now: Situation): Ruling {
 }
 
 /**
- * Runs an added task, unless it may own a record, also one that an equal call has got before its
- * place. An acceptance that names decisions runs only named tasks, so that a typo repeats nothing.
+ * Runs an added task, unless it may own a record, also one that another call has got. An
+ * acceptance that names decisions runs only named tasks, because a name may be misspelt.
  */
 function acceptAdded(now: Situation, task: Asked): Ruling {
   // Without a seed, the key of an open call takes no other argument, so it cannot be paired.
   const start = `start of ${task.callee?.method} on ${task.callee?.target}`;
-  if (!now.accepts || now.missing.some((past) => titleOf(past) === start)) return undefined;
+  const mayRun = now.accepts || now.isNamed("run", task);
+  if (!mayRun || now.missing.some((past) => titleOf(past) === start)) return undefined;
+  const steps = now.missing.filter(({ record }) => record.role === "step" && task.role === "step");
   const same = twinsOf(now, task);
-  const early = [...now.asked.values()]
-    .filter(({ slot, call }) => call && now.isBehind && isEqual(slot, task.slot))
-    .filter(({ slot, place }) => place < (now.history.get(slot)?.place ?? 0));
+  const early = [...now.asked.values()].filter((one) => mayBelongTo(now, one, task));
   if (same.length + early.length + now.named.length > 0 && !now.isNamed("run", task))
-    return why.undecided(now, task, { same, run: [...early, task] });
+    return why.undecided(now, task, { same: [...same, ...steps], run: [...early, task] });
   if (!isWait(task) || now.late.size > 0) return insert(now, task);
   // The attempts after a wait are not accepted, so they must find nothing missing.
   return [{ kind: "note", note: why.lateRun(now, task) }, ...skip(now.missing, NEVER)];
 }
 
+/** Whether the record that `one` has got may be that of the added `task`. */
+function mayBelongTo({ history, wait, isBehind }: Situation, one: Asked, task: Asked): boolean {
+  const past = one.call && isBehind ? history.get(one.slot) : undefined;
+  if (past && one.slot !== one.own && one.wait === wait && isTwin(task, past)) return true;
+  return isEqual(one.slot, task.slot) && one.place < (past?.place ?? 0);
+}
+
+/** Whether an acceptance covers choices that it does not name. One with a typo covers none. */
+function mayAssume({ accepts, named, fitting }: Situation): boolean {
+  return accepts && fitting.length === named.length;
+}
+
 function parkAt(now: Situation, task: Asked): Ruling {
   const [twin] = now.isBehind ? [] : writesLike(now, task);
-  if (twin !== undefined) return why.changedArgument(now, task, twin);
-  const step = replacedBy(now, task);
-  return step ? why.movedStep(now, step, task) : why.addedTask(now, task);
+  const step = twin ? undefined : replacedBy(now, task);
+  return step ? why.movedStep(now, step, task) : why.addedTask(now, task, twin);
 }
 
 /** The records that a call or send could stand for. No recorded wait lies between them. */
@@ -236,9 +257,13 @@ function writesLike({ history }: Situation, task: Task): readonly PastTask[] {
   return history.guardedWrites().filter((past) => isTwin(task, past));
 }
 
-/** A skipped step whose effect this new call or send may repeat. */
+/** A skipped or finished step whose effect this new call or send may repeat. */
 function replacedBy({ history, outline }: Situation, task: Task): PastTask | undefined {
   if (task.role !== undefined || history.isBegun(task.slot)) return undefined;
+  const isLeft = (past: PastTask): boolean =>
+    isTwin(task, past) && past.argument === task.argument && outline.mayHaveLeftStep(past, task);
+  const step = task.around ? undefined : history.closedWrites().find(isLeft)?.record.within;
+  if (step !== undefined) return history.get(step);
   return [...history.skipped.values()].find((past) => outline.mayReplace(past, task));
 }
 

@@ -12,8 +12,6 @@ import type { Task } from "../steps/task.ts";
 import { watchingStored } from "./stored-calls.ts";
 import { PATIENCE_MS, Suspended, type Wait, type WaitRules } from "./wait-rules.ts";
 
-const NO_TIME = { atMs: 0, afterMs: 0, version: 0 };
-
 interface SerialParts {
   readonly run: Run;
   readonly steps: Steps;
@@ -96,10 +94,9 @@ export class SerialWaits implements WaitRules {
   }
 
   #refuseOverlap(label: string): never {
+    const fault = `${label} overlaps with a step, a nested call or another wait`;
     const fix = "this call was accepted before call format 3, so await each of them in turn";
-    return this.#parts.refuse(
-      `${label} overlaps with a step, a nested call or another wait: ${fix}`,
-    );
+    return this.#parts.refuse(`${fault}: ${fix}`);
   }
 
   /** Awaits the branches that a Promise.race or a failed Promise.all has left running. */
@@ -114,9 +111,10 @@ export class SerialWaits implements WaitRules {
   async #noteStored(task: Task): Promise<void> {
     const { journal } = this.#parts.steps;
     if (task.around !== undefined) return;
-    if (journal.get(startOf(task)) === undefined) {
+    const name = `${task.slot}.start`;
+    if (journal.get(name) === undefined) {
       const step = `start of ${stepTitleOf(task.slot, task.callee)}`;
-      await journal.add(startOf(task), step, { kind: "value", note: "", json: "null", step });
+      await journal.add(name, step, { kind: "value", note: "", json: "null", step });
     }
     if (this.#effects.has(task)) this.#effects.set(task, true);
     this.#restartPatience();
@@ -128,15 +126,10 @@ export class SerialWaits implements WaitRules {
     if (first === undefined || [...this.#effects.values()].includes(false)) return;
     const name = stepTitleOf(first.slot, first.callee);
     // The next attempt repeats the calls under their keys, as after a crash.
-    const suspension = { kind: "call", name, ...NO_TIME } as const;
+    const suspension = { kind: "call", name, atMs: 0, afterMs: 0, version: 0 } as const;
     const { run } = this.#parts;
     // A failed step keeps its own delay.
     const stop = (): void => run.abort(run.abandonment?.error ?? new Suspended(suspension));
     this.#patience = setTimeout(stop, PATIENCE_MS);
   }
-}
-
-/** The name of the record that a nested call has begun. */
-function startOf({ slot }: Task): string {
-  return `${slot}.start`;
 }

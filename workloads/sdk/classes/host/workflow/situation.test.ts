@@ -13,7 +13,7 @@ it("looks through the requests only once for the name of a task", () => {
         return { target: "p.Bank/0/a", method: "pay" };
       },
     }) as Asked;
-  const now = new Situation({ call: {} } as never, {} as never, {} as never);
+  const now = new Situation({ call: {}, options: {} } as never, {} as never, {} as never);
   const [first, second] = [callOf(), callOf()];
   for (const task of [first, second]) now.asked.set(task.site, task);
   expect(now.nameOf(second)).toBe("pay#2");

@@ -1,5 +1,7 @@
 // All that the rules of a replay know: the records, the tasks that the method has asked for, and
 // what an operator has accepted. Only replay.ts changes it.
+import { fittingDecisions, hasDecision } from "#api/workload/oaas/calls/decisions.ts";
+
 import type { MethodCall } from "../method-call.ts";
 import type { Past, PastTask } from "../steps/history.ts";
 import { isWait, numberedNameOf, type Task } from "../steps/task.ts";
@@ -22,6 +24,7 @@ export interface Asked extends Task {
 /** The progress of one attempt through the records of the earlier ones. */
 export class Situation {
   readonly what: Pick<MethodCall, "name" | "ref" | "options" | "call">;
+  readonly isWorkflow: boolean;
   readonly history: Past;
   readonly outline: Outline;
   /** The decisions that an operator has named (api/workload/oaas/calls/decisions.ts). */
@@ -52,6 +55,7 @@ export class Situation {
 
   constructor(what: Situation["what"], history: Past, outline: Outline) {
     this.what = what;
+    this.isWorkflow = what.options.workflow === true;
     this.history = history;
     this.outline = outline;
     this.named = what.call.terms?.decisions ?? [];
@@ -60,7 +64,7 @@ export class Situation {
 
   /** Whether a workflow has yet to ask for a record, or for the wait at which it stopped. */
   get isBehind(): boolean {
-    return this.what.options.workflow === true && this.history.missing.size > 0;
+    return this.isWorkflow && this.history.missing.size > 0;
   }
 
   get missing(): readonly PastTask[] {
@@ -87,7 +91,12 @@ export class Situation {
   isNamed(kind: string, ...tasks: readonly (Task | PastTask)[]): boolean {
     if (this.named.length === 0) return false;
     const names = tasks.map((one) => ("site" in one ? this.nameOf(one) : this.history.nameOf(one)));
-    const forms = [names, names.map((name) => name.replace(/#\d+$/, ""))];
-    return forms.some((form) => this.named.includes(`${kind} ${form.join("=")}`));
+    return hasDecision(this.named, kind, names);
+  }
+
+  /** The named decisions whose tasks this call has, as far as the method has come. */
+  get fitting(): readonly string[] {
+    const asked = [...this.asked.values()].map((task) => this.nameOf(task));
+    return fittingDecisions(this.named, asked, this.history.names);
   }
 }

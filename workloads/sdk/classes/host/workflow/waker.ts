@@ -188,9 +188,8 @@ export class Waker {
     const due = dueOf(rests, inbox, this.#isIdle);
     const { pendingSinceMs = Infinity } = interruption;
     const throws = pendingSinceMs < Infinity && this.#isIdle && interruption.isAtWait;
-    const earlier = due.filter(
-      ({ cause, atMs }) => !throws || cause !== "deadline" || atMs <= pendingSinceMs,
-    );
+    const isLate = ({ cause, atMs }: Due): boolean => cause === "deadline" && atMs > pendingSinceMs;
+    const earlier = throws ? due.filter((one) => !isLate(one)) : due;
     for (const one of earlier) this.#wake(one);
     const hit = rests.filter(({ task }) => interruption.hits(task.slot));
     if (pendingSinceMs === Infinity) for (const rest of hit) this.#wake({ rest });

@@ -127,7 +127,7 @@ export class Workflow implements WorkflowBinding, TaskGate {
   }
 
   async #wait(name: string, when: When | undefined, condition?: Condition): Promise<unknown> {
-    const { steps } = this.#parts;
+    const { run, steps } = this.#parts;
     const kind = condition === undefined ? "sleep" : "until";
     assertStep(name, {});
     const label = `${kind} ${JSON.stringify(name)}`;
@@ -137,16 +137,12 @@ export class Workflow implements WorkflowBinding, TaskGate {
     if (steps.current !== undefined) {
       this.refuse(`${label} is inside step ${JSON.stringify(steps.current)}: move it out`);
     }
-    const check = condition && (() => this.#check(condition));
-    return (await this.waits.wait({ kind, name, label, check, ...deadline })) ?? undefined;
-  }
-
-  /** Only an OaaSError of the condition reaches the method. Any other failure retries the call. */
-  async #check(condition: Condition): Promise<Checked> {
-    const { run, check } = this.#parts;
-    return await check(condition).catch((cause: unknown) => {
+    // Only an OaaSError of the condition reaches the method. Any other failure retries the call.
+    const fail = (cause: unknown): never => {
       throw isOaaSError(cause) ? cause : run.abandon(cause);
-    });
+    };
+    const check = condition && (() => this.#parts.check(condition).catch(fail));
+    return (await this.waits.wait({ kind, name, label, check, ...deadline })) ?? undefined;
   }
 
   #assertOwnReadonly(label: string, { ref, method }: Condition): void {
