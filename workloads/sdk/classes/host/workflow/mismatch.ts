@@ -72,10 +72,10 @@ export function removedTask(now: Situation, missing: readonly PastTask[]): CodeC
   return behind(now, task ? eventsOf(task) : ["has ended"], fix, missing);
 }
 
-/** `task` is the first added one, or the last that the method has asked for, unless it has ended. */
+/** `task` is the first added one, or else the last request. Without one, the method has ended. */
 export function otherPath(now: Situation, task: Task | undefined): CodeChanged {
-  const path = `another path on unchanged code, to ${task ? placed(now, task) : "its end"}`;
-  const text = `${now.what.name} has taken ${path}, instead of ${namesOf(now.missing)}: ${INTO_STEP}`;
+  const path = `taken another path on unchanged code, to ${task ? placed(now, task) : "its end"}`;
+  const text = `${now.what.name} has ${path}, instead of ${namesOf(now.missing)}: ${INTO_STEP}`;
   return task ? new Diverged(text) : new CodeChanged(text);
 }
 

@@ -107,7 +107,7 @@ export class Outline {
     return ["", ...waits].some((at) => countOf(task, codes, at) > countOf(task, old, at));
   }
 
-  /** The outline of the code that has recorded a task. Without one, the text counts as unchanged. */
+  /** The outline of the code that has recorded a task, or else that of the running code. */
   #codesAt({ record }: PastTask): readonly string[] {
     return this.#recordedBy(record.revision)?.match(CODE) ?? this.#codes;
   }
