@@ -261,7 +261,7 @@ function writesLike({ history }: Situation, task: Task): readonly PastTask[] {
 function replacedBy({ history, outline }: Situation, task: Task): PastTask | undefined {
   if (task.role !== undefined || history.isBegun(task.slot)) return undefined;
   const isLeft = (past: PastTask): boolean =>
-    isTwin(task, past) && past.argument === task.argument && outline.mayHaveLeftStep(past, task);
+    isTwin(task, past) && outline.mayHaveLeftStep(past, task);
   const step = task.around ? undefined : history.closedWrites().find(isLeft)?.record.within;
   if (step !== undefined) return history.get(step);
   return [...history.skipped.values()].find((past) => outline.mayReplace(past, task));
