@@ -6,12 +6,12 @@ import { latin1Text, newLatin1Text, putAscii } from "./latin1.ts";
 const expected = (bytes: Uint8Array) =>
   Array.from(bytes, (one) => String.fromCharCode(one)).join("");
 
-it("every part of any bytes becomes one character per byte", () => {
+it("every part of any bytes becomes one character per byte", async () => {
   const bytes = fc.oneof(
     fc.uint8Array({ maxLength: 300, size: "max" }),
     fc.uint8Array({ max: 0x7f, maxLength: 300, size: "max" }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, fc.nat(), fc.nat(), (all, one, other) => {
       const [start = 0, end = 0] = [one, other]
         .map((at) => at % (all.length + 1))
