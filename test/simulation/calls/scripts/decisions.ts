@@ -1,4 +1,4 @@
-// The operator who reads the error of a parked call, and knows what the edit has meant.
+// A simulated operator reads the error of a parked call, and names the decision that fits the edit.
 import type { History } from "../program/history.ts";
 
 const FLAG = /--((?:skip|run|same) [^\s,;]+)/g;
