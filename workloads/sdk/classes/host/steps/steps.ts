@@ -372,7 +372,9 @@ export class Steps {
     throw end.error;
   }
 
+  /** A halted task has left `#open`, but is still open for the method, which may race it. */
   #isAlone({ around }: Task, resting = 0): boolean {
+    if (this.#run.abandonment !== undefined) return false;
     return around === undefined && this.#open.size === 1 + resting && this.#run.waits.isEmpty;
   }
 
