@@ -37,8 +37,7 @@ import type { Events } from "../events/events.ts";
 import type { Member } from "../member/member.ts";
 import { isBackground, type CountedJob, type CountedRuns } from "./counted-runs.ts";
 import { functionHeaders, passedOn } from "./function-headers.ts";
-import type { Pipeline } from "./pipeline.ts";
-import { RunnerCallAttempt, type RunnerHost } from "./runner-call.ts";
+import { RunnerCallAttempt, type RunnerHost, type StagedRun } from "./runner-call.ts";
 import { startFunctionSpan } from "./function-span.ts";
 import type { Sending } from "./sends/call-origin.ts";
 
@@ -50,6 +49,7 @@ export interface CallingHost {
   /** Counts a call that has left the queue of an object or a runner without having run. */
   readonly onShed?: ((cls: string, fn: string) => void) | undefined;
   readonly data: RunnerHost["data"];
+  readonly ownObjects: RunnerHost["ownObjects"];
   /** Runs the functions that no workload serves, and stores the answers that become objects. */
   readonly inner: {
     readonly call: (job: Job, done: CallEnded) => () => void;
@@ -114,7 +114,7 @@ export interface Job {
   /** Present for the attempt of a send or an alarm. */
   readonly sending?: Sending | undefined;
   /** Present if the call runs on the state that earlier calls have proposed. */
-  readonly pipeline?: Pipeline | undefined;
+  readonly run?: StagedRun | undefined;
   /** Present if the call can be withdrawn while it waits for the runner's window. */
   readonly ticket?: Ticket | undefined;
   /** See `FunctionCall.avoids`. */
@@ -274,9 +274,9 @@ function currentUrlOf(member: Member, { fn, spec }: Job): string {
  * A pipelined call stays pipelined, because only that kind of call waits for the writes before it.
  */
 function send(host: CallingHost, job: Job, sent: FunctionCall, done: FunctionDone): () => void {
-  const { pipeline } = job;
-  if (pipeline === undefined && !carriesState(host, job)) return host.functions.call(sent, done);
-  return new RunnerCallAttempt(host, sent, pipeline, done).start();
+  const { run } = job;
+  if (run === undefined && !carriesState(host, job)) return host.functions.call(sent, done);
+  return new RunnerCallAttempt(host, sent, run, done).start();
 }
 
 /**

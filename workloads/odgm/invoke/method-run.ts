@@ -187,7 +187,8 @@ export class MethodRun extends Run<LedCall> {
       notes,
     });
     const headers = turn.headers(call.headers, stage.tokenText);
-    const job = jobOf(call, headers, { pipeline, terms, ticket: this.#ticket });
+    const run = { at: call, staged: stage.staged, pipeline };
+    const job = jobOf(call, headers, { run, terms, ticket: this.#ticket });
     const onEnd = (answer: Uint8Array | GrpcFailure, fate: CallFate): void => {
       stage.close();
       if (isLockConflict(answer)) this.giveWay(answer);

@@ -1,9 +1,9 @@
 // A call of a class's method in one round trip (api/proto/oaas-runner.proto).
 //
 // A runner that reads and writes its object by itself needs three round trips per call. So the
-// object travels with the call, and the write with the answer. Handing that write straight to the
-// shard would skip the checks of a request. The member therefore reads and commits through its own
-// data service, with the headers that the runner would send.
+// object travels with the call, and the write with the answer. Both get the checks of a request,
+// with the headers that the runner would send. A run on proposed state uses its stage at once. Any
+// other run may have to wait for a replica or a commit, so it asks the member's data service.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { STATE_AWAY_MESSAGE } from "#api/workload/oaas/programs/function.ts";
@@ -25,14 +25,32 @@ import type {
 import { GrpcFailure, status, type Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
-import { deadlineExceeded, refuse } from "../base/errors.ts";
+import { deadlineExceeded, refuse, toFailure } from "../base/errors.ts";
+import type { StagedCall } from "./durable/staged.ts";
 import type { Pipeline } from "./pipeline.ts";
+import type { LocalPartition } from "./plain-call.ts";
+
+/** A run on proposed state. */
+export interface StagedRun {
+  readonly at: LocalPartition & { readonly object: string | undefined };
+  readonly staged: StagedCall;
+  readonly pipeline: Pipeline;
+}
+
+/** Accesses the object of a run as a function with these headers. Both throw a refusal. */
+export interface OwnObjects {
+  /** Returns an oprc.ObjectResponse without rows; undefined if the object does not exist. */
+  read(run: StagedRun, headers: DataCall["headers"]): Uint8Array | undefined;
+  /** Stages an oprc.BatchSetValuesRequest. */
+  write(run: StagedRun, headers: DataCall["headers"], request: Uint8Array): void;
+}
 
 /** The member's services that a call of a runner needs. */
 export interface RunnerHost {
   readonly functions: Pick<FunctionPool, "call">;
   /** Submits a request to this member's data service. Never throws. */
   readonly data: (call: DataCall, respond: Responder) => Cancel;
+  readonly ownObjects: OwnObjects;
 }
 
 /** After this time the runner reads the object itself, if its method needs it. */
@@ -49,10 +67,9 @@ const NOTHING = new Uint8Array(0);
 export class RunnerCallAttempt {
   readonly #host: RunnerHost;
   readonly #sent: FunctionCall;
-  readonly #pipeline: Pipeline | undefined;
+  readonly #run: StagedRun | undefined;
   readonly #done: FunctionDone;
   readonly #endsAtMs: number;
-  readonly #token: DataCall["token"];
   /** The request of the read and of the call, with the object's id as text. */
   readonly #request: Uint8Array;
   /** Cancels the running step. Each step that does not end at once sets this field. */
@@ -64,23 +81,21 @@ export class RunnerCallAttempt {
   constructor(
     host: RunnerHost,
     sent: FunctionCall,
-    pipeline: Pipeline | undefined,
+    run: StagedRun | undefined,
     done: FunctionDone,
   ) {
-    const token = sent.headers?.[EXCLUSIVE_HEADER];
     this.#host = host;
     this.#sent = sent;
-    this.#pipeline = pipeline;
+    this.#run = run;
     this.#done = (result, maybeSent, revision) =>
       done(result, maybeSent, revision ?? this.#revision);
     this.#endsAtMs = performance.now() + sent.timeoutMs;
-    this.#token = token === undefined ? undefined : parseExclusiveToken(token);
     this.#request = invocationWithNumber(sent.request);
   }
 
   /** Begins the attempt, and returns a function that cancels it. */
   start(): () => void {
-    if (this.#pipeline?.waitsFirst === true) this.#whenConfirmed(() => this.#read());
+    if (this.#run?.pipeline.waitsFirst === true) this.#whenConfirmed(() => this.#read());
     else this.#read();
     return () => {
       this.#isCancelled = true;
@@ -89,6 +104,12 @@ export class RunnerCallAttempt {
   }
 
   #read(): void {
+    const run = this.#run;
+    if (run !== undefined) {
+      const { headers = {} } = this.#sent;
+      this.#onRead(caught(() => this.#host.ownObjects.read(run, headers)) ?? NOTHING);
+      return;
+    }
     const { cls = "", partition = 0, id = "" } = decodeInvokeRequest(this.#request) ?? {};
     const request = new WireWriter().text(1, cls).varint(2, partition).text(4, id);
     const read = {
@@ -96,12 +117,19 @@ export class RunnerCallAttempt {
       request: request.varint(1002, 1).finish(),
       timeoutMs: Math.min(this.#leftMs, READ_MS_MAX),
     };
-    this.#ask(read, (state) => {
-      if (!(state instanceof GrpcFailure) && state.byteLength <= CARRIED_BYTES_MAX)
-        this.#call(state);
-      else if (state instanceof GrpcFailure && state.code === "NO_OBJECT") this.#call(NOTHING);
-      else this.#callPlainly();
-    });
+    this.#ask(read, (state) =>
+      this.#onRead(state instanceof GrpcFailure && state.code === "NO_OBJECT" ? NOTHING : state),
+    );
+  }
+
+  #onRead(state: Uint8Array | GrpcFailure): void {
+    if (state instanceof GrpcFailure || state.byteLength > CARRIED_BYTES_MAX) this.#callPlainly();
+    else this.#call(state);
+  }
+
+  get #token(): DataCall["token"] {
+    const token = this.#sent.headers?.[EXCLUSIVE_HEADER];
+    return token === undefined ? undefined : parseExclusiveToken(token);
   }
 
   get #leftMs(): number {
@@ -114,8 +142,8 @@ export class RunnerCallAttempt {
       if (failure === undefined) run();
       else this.#done(stateAway(failure), true);
     };
-    if (this.#pipeline === undefined) onConfirmed();
-    else this.#pipeline.confirm(onConfirmed);
+    if (this.#run === undefined) onConfirmed();
+    else this.#run.pipeline.confirm(onConfirmed);
   }
 
   #callPlainly(): void {
@@ -126,7 +154,7 @@ export class RunnerCallAttempt {
   }
 
   #call(state: Uint8Array): void {
-    const isUnsynced = this.#pipeline?.isConfirmed === false;
+    const isUnsynced = this.#run?.pipeline.isConfirmed === false;
     const request = encodeRunnerCall({ request: this.#request, state, isUnsynced, refusal: "" });
     const call: FunctionCall = {
       ...this.#sent,
@@ -148,20 +176,18 @@ export class RunnerCallAttempt {
       this.#done(systemError("the answer of the runner is malformed"), true);
       return;
     }
-    this.#pipeline?.note(answer);
-    if (answer.write.byteLength === 0) {
-      this.#done(answer.response, true);
-      return;
-    }
-    const write = {
-      method: Method.BATCH_SET_VALUES,
-      request: answer.write,
-      timeoutMs: this.#leftMs,
-    };
-    this.#ask(write, (result) => {
+    this.#run?.pipeline.note(answer);
+    const [run, request] = [this.#run, answer.write];
+    const onWritten = (result: unknown): void => {
       if (result instanceof GrpcFailure) this.#refused(answer, result);
       else this.#done(answer.response, true);
-    });
+    };
+    if (request.byteLength === 0) onWritten(undefined);
+    else if (run === undefined) {
+      this.#ask({ method: Method.BATCH_SET_VALUES, request, timeoutMs: this.#leftMs }, onWritten);
+    } else {
+      onWritten(caught(() => this.#host.ownObjects.write(run, this.#sent.headers ?? {}, request)));
+    }
   }
 
   /** Ends the call with the same error as a runner whose own write has failed. */
@@ -222,6 +248,14 @@ export class RunnerCallAttempt {
       clearTimeout(step.timer);
       cancel?.();
     };
+  }
+}
+
+function caught<Value>(run: () => Value): Value | GrpcFailure {
+  try {
+    return run();
+  } catch (cause: unknown) {
+    return toFailure(cause);
   }
 }
 

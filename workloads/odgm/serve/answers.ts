@@ -67,6 +67,12 @@ export function answerRead(given: ObjectAccess, read: ObjectRead): readonly Uint
   }
 }
 
+/** The response to a read of an object without its rows; undefined if it does not exist. */
+export function readWithoutRows(access: ObjectAccess, id: string): Uint8Array | undefined {
+  const object = access.shard.get(id, ALL_TABLES);
+  return object && encodeObject(access, { id, object });
+}
+
 /** If the caller named the object by a numeric id, adds the numeric fields to the responses. */
 export function forCaller({ id, isNumbered }: Addressed, respond: Responder): Responder {
   if (isNumbered === undefined || id === undefined) return respond;

@@ -3,7 +3,6 @@
 // never forwarded again.
 import type { Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { withHiddenRows } from "#workloads/core/grid/entries/index.ts";
 import { eventDepth } from "#workloads/core/grid/events/index.ts";
 import type { Addressed } from "#workloads/core/grid/store/index.ts";
 import { EMPTY_RESPONSE, encodeCapabilities } from "#workloads/core/grid/store/index.ts";
@@ -13,7 +12,7 @@ import { isTracing } from "#workloads/platform/tracing/index.ts";
 import { Replacements } from "../backup/server/replace.ts";
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
-import { decodeSessionRequest, identityOf, tokenOf } from "../base/request-identity.ts";
+import { decodeSessionRequest, tokenOf } from "../base/request-identity.ts";
 import { nodeTime, type Time } from "../base/timers.ts";
 import { droppingErased } from "../erasure/deliveries.ts";
 import { Erasures } from "../erasure/service.ts";
@@ -25,13 +24,12 @@ import { CallCensus } from "../inspect/census.ts";
 import { CallInspection } from "../inspect/service.ts";
 import type { FailedAttempts } from "../invoke/durable/failed-attempts.ts";
 import type { QueueHost } from "../invoke/durable/queue.ts";
-import { callerIn, type Callers, type CallingHost } from "../invoke/function-call.ts";
+import type { Callers, CallingHost } from "../invoke/function-call.ts";
 import { Invocations, type InvokeSettings } from "../invoke/invocations.ts";
+import type { OwnObjects } from "../invoke/runner-call.ts";
 import { Leaders, type AskGateway } from "../invoke/turns/leaders.ts";
 import { Turns } from "../invoke/turns/turns.ts";
 import { classState } from "../meta/class-settings.ts";
-import { withQueuingPrincipal } from "../meta/principals.ts";
-import { withWriteTrace } from "../meta/stored-trace.ts";
 import { calledCollection } from "../member/called-collection.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
@@ -39,22 +37,22 @@ import { answerGroup } from "../member/group-answer.ts";
 import type { Member } from "../member/member.ts";
 import { answerMove } from "../moves/move-target.ts";
 import { checkNotErased } from "../shards/erasure.ts";
-import { readTables } from "../shards/objects.ts";
 import type { ReadWish, Shard } from "../shards/shard.ts";
 import { CallStreams } from "../watch/call-streams.ts";
 import { isWatchMethod, WatchService } from "../watch/service.ts";
 import { answerRead, answerWrite, forCaller, type ObjectAccess } from "./answers.ts";
 import { answerChanges } from "./changes.ts";
-import { withClassRules, hiddenFromCaller } from "./class-state.ts";
+import { hiddenFromCaller } from "./class-state.ts";
 import type { DecodeSettings, ObjectRead } from "./decode.ts";
 import { decodeObjectList, decodeRead, decodeWrite } from "./decode.ts";
-import { admit, checkOutsideWrite, withWriter } from "./authorize.ts";
+import { admit, checkOutsideWrite } from "./authorize.ts";
 import { cleanUpFiles } from "./file-cleanup.ts";
 import { eraseFilesOf } from "./file-erasure.ts";
-import { answerFile, checkFileWrite, type FileHost } from "./files.ts";
+import { answerFile, type FileHost } from "./files.ts";
 import { answerLookup } from "./invocation-lookup.ts";
 import { answerEverywhere } from "./list-everywhere.ts";
 import { answerObjectList, answerStats } from "./listings.ts";
+import { readOwnObject, writeOwnObject } from "./own-object.ts";
 import { prepareQuery } from "./queries.ts";
 import { whenReadable, wishOf } from "./readable.ts";
 import { withRetries } from "./retries.ts";
@@ -62,6 +60,7 @@ import { RetryWaits } from "./retry-waits.ts";
 import { answerStaged, stagingToken } from "./staged-data.ts";
 import { answerSteps } from "./steps.ts";
 import { handleTraced } from "./traced-calls.ts";
+import { checkedWrite, queuesCalls, type WriteHost } from "./write-checks.ts";
 
 /** Interval at which a waiting call tests whether the check of the member's clock has finished. */
 const CLOCK_WAIT_MS = 20;
@@ -72,7 +71,7 @@ interface LocalWork {
   readonly shard: Shard;
 }
 
-interface CallParts extends Omit<CallingHost, "member" | "data">, Pick<QueueHost, "isHeld"> {
+interface CallParts extends Omit<CallingHost, "member" | "data" | "ownObjects">, Pick<QueueHost, "isHeld"> {
   readonly log: Logger;
   /** The clock and timers for the deletion of unused files. */
   readonly cleanupTime: Time;
@@ -91,6 +90,7 @@ export class Calls {
   readonly #settings: InvokeSettings;
   readonly #decoding: DecodeSettings;
   readonly #invocations: Invocations;
+  readonly #writing: WriteHost & { readonly decoding: DecodeSettings };
   readonly #callers: Callers | undefined;
   readonly #watches: WatchService;
   readonly #files: FileHost;
@@ -120,10 +120,15 @@ export class Calls {
     const leaders = new Leaders({ ...parts, member, data });
     this.leaders = leaders;
     this.#turns = new Turns({ leaders, time: nodeTime, log, onShed: parts.onShed });
-    const host = { ...parts, member, data, leaders, turns: this.#turns };
+    const ownObjects: OwnObjects = {
+      read: (run, headers) => readOwnObject(this.#writing, run, headers),
+      write: (run, headers, request) => writeOwnObject(this.#writing, run, headers, request),
+    };
+    const host = { ...parts, member, data, ownObjects, leaders, turns: this.#turns };
     this.#invocations = new Invocations(host, settings, log);
     this.replacements = new Replacements({ ...host, time: nodeTime, log });
     const { durable, queue } = this.#invocations;
+    this.#writing = { member, callers: parts.callers, queue, decoding: this.#decoding };
     const inspected = { ...parts, member, durable, queue, log, time: nodeTime };
     this.#inspection = new CallInspection(inspected, settings);
     this.census = new CallCensus(inspected);
@@ -324,32 +329,16 @@ export class Calls {
       return toLeader(this.#member, { call, collection, partition, lead }, respond);
     }
     if (call.method === Method.CONDITIONAL_BATCH) checkConditional(collection, shard, call);
-    const closed = hiddenFromCaller(collection.spec, this.#callers, call);
-    const hidden = withHiddenRows(closed, () => readTables(shard, decoded.write.id));
-    const checked = withClassRules(collection.spec, decoded.write, hidden);
-    const write = withQueuingPrincipal(checked, collection.spec, call.headers);
-    const queues = write.kind === "mutate" && write.terms?.later !== undefined;
-    if (queues) this.#refuseQueueing(collection, shard, call);
-    if (write.expectedDigest !== undefined && collection.spec.shardType !== "Mst") {
-      throw refuse("VERSION_MISMATCH", "the ETag comes from another shard type");
-    }
-    const elsewhere = collection.refusalAt(shard, write.id);
+    const elsewhere = collection.refusalAt(shard, decoded.write.id);
     if (elsewhere !== undefined) {
       respond.fail(elsewhere);
       return undefined;
     }
-    // The shard refuses this too, but on Raft only after it has logged the bytes.
-    checkNotErased(shard, write.id);
-    checkFileWrite(collection, shard, write);
-    this.#member.requireRoom();
-    const identity = identityOf(call, write);
-    // The request's identity leaves out the writer, the trace and the positions of sends, because a
-    // retry may differ in these.
-    const marked = withWriter(write, collection, this.#callers, call);
-    const traced = withWriteTrace(this.#invocations.queue.ordered(marked, shard), call.headers);
+    const at = { collection, shard };
+    const { write, identity, hidden } = checkedWrite(this.#writing, call, at, decoded.write);
     const staging = stagingToken(call, collection.name, write.id);
     if (staging !== undefined) {
-      const asked = { kind: "write" as const, write: traced, options: { identity, view } };
+      const asked = { kind: "write" as const, write, options: { identity, view } };
       const staged = { ...this.#staging, call, collection, shard, hidden, asked };
       return answerStaged(staged, staging, respond);
     }
@@ -361,7 +350,7 @@ export class Calls {
       token,
       depth: eventDepth(call.headers),
     };
-    const work = { collection, shard, hidden, write: traced, options };
+    const work = { collection, shard, hidden, write, options };
     const written: Responder = {
       ok: (responses, extras) => {
         respond.ok(responses, extras);
@@ -369,22 +358,8 @@ export class Calls {
       },
       fail: (failure) => respond.fail(failure),
     };
-    return this.#orAtLeader(call, work, queues ? written : respond, answerWrite);
+    return this.#orAtLeader(call, work, queuesCalls(write) ? written : respond, answerWrite);
   };
-
-  /**
-   * Only the class itself may queue calls, because they run on its behalf, and only on a shard that
-   * stores calls. Throws ACCESS_DENIED or UNSUPPORTED otherwise.
-   */
-  #refuseQueueing({ name }: ServedCollection, { invocations }: Shard, call: DataCall): void {
-    const callers = this.#callers;
-    if (callers !== undefined && callerIn(callers, call.headers) !== name) {
-      throw refuse("ACCESS_DENIED", `only functions of class ${name} may queue calls with a write`);
-    }
-    if (invocations !== undefined) return;
-    const text = "its partitions have several writers and do not record calls";
-    throw refuse("UNSUPPORTED", `class ${name} cannot queue calls: ${text}`);
-  }
 
   get #staging() {
     return { member: this.#member, durable: this.#invocations.durable };

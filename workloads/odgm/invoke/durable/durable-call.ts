@@ -123,13 +123,13 @@ export function jobOf(
   { collection, shard, fn, id, object, request, timeLimitMs, sending }: LedCall,
   given: DataCall["headers"],
   {
-    pipeline,
+    run,
     durable,
     terms,
     stored,
     isWanted,
     ticket,
-  }: Pick<Job, "pipeline" | "durable" | "terms" | "stored" | "ticket"> & Pick<DataCall, "isWanted">,
+  }: Pick<Job, "run" | "durable" | "terms" | "stored" | "ticket"> & Pick<DataCall, "isWanted">,
 ): Job {
   const method = object === undefined ? Method.INVOKE_FN : Method.INVOKE_OBJ;
   const own = withKeyNamespace(given, shard);
@@ -140,7 +140,7 @@ export function jobOf(
     fn,
     timeLimitMs,
     spec: collection.spec,
-    pipeline,
+    run,
     durable,
     terms,
     sending,

@@ -2,7 +2,8 @@ import { EFFECT_BYTES_MAX, EFFECT_TOO_LARGE } from "#api/workload/oaas/calls/wri
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";
-import { planWrite, type ObjectWrite, type TableFilter } from "#workloads/core/grid/store/index.ts";
+import type { ObjectChange, ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
+import { planWrite } from "#workloads/core/grid/store/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import { memberClock } from "../../base/member-clock.ts";
@@ -46,8 +47,12 @@ export interface StagingLimits {
  */
 export class StagedCall implements ObjectView {
   readonly partition: number;
-  /** The staged changes over the stored object. A deletion replaces it with an empty one. */
-  #layer: RecordLayer;
+  /** The stored object. A deletion replaces it with an empty one. */
+  #base: RecordReader;
+  /** The staged changes over `#base`. Made by `#records`, and reset by a deletion. */
+  #layer: RecordLayer | undefined;
+  /** The changes of the last write, until `#records` applies them. Most runs end before that. */
+  #unapplied: readonly ObjectChange[] | undefined;
   readonly #limits: StagingLimits;
   /**
    * The version of the object on which the first accepted write was staged, or 0 if there was no
@@ -59,7 +64,7 @@ export class StagedCall implements ObjectView {
   /** The writes to commit, in order and without their preconditions. `#write` appends to it. */
   readonly #effects: ObjectWrite[] = [];
   /** The outcomes of the writes that carried a request identity, for replay to their retries. */
-  readonly #outcomes = new Map<string, { fingerprint: string; outcome: WriteOutcome }>();
+  #outcomes: Map<string, { fingerprint: string; outcome: WriteOutcome }> | undefined;
   /** Estimated size of `#effects`. `#write` rejects a write that would exceed the limit. */
   #bytes = 0;
   /**
@@ -76,12 +81,20 @@ export class StagedCall implements ObjectView {
     limits: StagingLimits,
   ) {
     this.partition = at.partition;
-    this.#layer = new RecordLayer(at.reader);
+    this.#base = at.reader;
     this.#limits = limits;
   }
 
+  get #records(): RecordReader {
+    for (const change of this.#unapplied ?? []) {
+      keepChange(change, (this.#layer ??= new RecordLayer(this.#base)));
+    }
+    this.#unapplied = undefined;
+    return this.#layer ?? this.#base;
+  }
+
   get #source(): ObjectSource {
-    return timedSource({ state: this.#layer }, WALL_TIME);
+    return timedSource({ state: this.#records }, WALL_TIME);
   }
 
   get(id: string, omits?: TableFilter): StoredObject | undefined {
@@ -103,14 +116,14 @@ export class StagedCall implements ObjectView {
   write(write: ObjectWrite, identity: RequestIdentity | undefined, view: boolean): WriteOutcome {
     const name = identity === undefined ? undefined : identityKey(identity);
     const fingerprint = identity?.kind === "key" ? identity.fingerprint : "";
-    const earlier = name === undefined ? undefined : this.#outcomes.get(name);
+    const earlier = name === undefined ? undefined : this.#outcomes?.get(name);
     if (earlier !== undefined && earlier.fingerprint !== fingerprint) {
       const text = "the idempotency key was already used for another request";
       return { kind: "refused", failure: refuse("KEY_REUSED", text) };
     }
     if (earlier !== undefined) return earlier.outcome;
     const outcome = this.#write(write, view);
-    if (name !== undefined) this.#outcomes.set(name, { fingerprint, outcome });
+    if (name !== undefined) (this.#outcomes ??= new Map()).set(name, { fingerprint, outcome });
     return outcome;
   }
 
@@ -134,7 +147,7 @@ export class StagedCall implements ObjectView {
       const details = { isWriteTooLarge: this.#limits.bytesMax === EFFECT_BYTES_MAX };
       return { kind: "refused", failure: refuse("INVALID_REQUEST", text, { details }) };
     }
-    const plan = planWrite(objectReader(this.#layer), write, this.#source.nowMs);
+    const plan = planWrite(objectReader(this.#records), write, WALL_TIME.nowMs);
     this.isOutdated =
       plan.kind === "version-mismatch" &&
       plan.expected !== BARRIER_VERSION &&
@@ -147,18 +160,17 @@ export class StagedCall implements ObjectView {
     // A deletion ends the workflows of its object, even if that does not exist.
     const affectsCalls = write.kind === "delete" || write.terms?.later !== undefined;
     if (plan.changes.length > 0 || affectsCalls) {
-      if (write.kind === "delete") this.#layer = emptyLayer(this.#layer.number);
-      for (const change of plan.changes) keepChange(change, this.#layer);
+      if (write.kind === "delete") {
+        this.#base = { number: this.#base.number, get: () => undefined, scan: () => [] };
+        this.#layer = undefined;
+      }
+      this.#unapplied = plan.changes;
       this.#effects.push(withoutConditions(plain));
       this.#bytes += bytes;
     }
     const object = view ? readMerged(this.#source, write.id) : undefined;
     return { kind: "done", version: plan.version, object };
   }
-}
-
-function emptyLayer(number: number): RecordLayer {
-  return new RecordLayer({ number, get: () => undefined, scan: () => [] });
 }
 
 function dependsOnCurrentState(write: ObjectWrite): boolean {
