@@ -1,24 +1,21 @@
-// Converts between bytes and text with one character per byte. Node's Buffer can do this, but is
-// not available in the pure layers.
+// Converts between bytes and text with one character per byte. The pure layers cannot use Node's
+// Buffer, because they also run in browsers.
 //
 // A call converts the same few keys and names dozens of times. Building a string costs little, but
 // V8 must hash and internalize each new one before a Map can look it up, which costs ten times as
 // much. So recent texts are remembered, and equal bytes give the very same string.
 
-declare class TextEncoder {
-  encodeInto(text: string, bytes: Uint8Array): { readonly read: number };
-}
-declare class TextDecoder {
-  decode(bytes: Uint8Array): string;
+/** The coders of Node's Buffer, which work on any Uint8Array. Browsers lack them. */
+interface Coders {
+  latin1Slice(this: Uint8Array, start: number, end: number): string;
+  utf8Write(this: Uint8Array, text: string, start: number, bytesMax: number): number;
 }
 
-const encoder = new TextEncoder();
-const decoder = new TextDecoder();
+const { latin1Slice, utf8Write } =
+  (globalThis as { Buffer?: { prototype: Partial<Coders> } }).Buffer?.prototype ?? {};
 
 /** From this length on, the runtime's own coders are faster than a loop. */
 const NATIVE_LENGTH = 13;
-/** The most bytes that are passed as arguments to one call. */
-const ARGUMENTS_MAX = 4_096;
 const SLOTS = 2_048;
 /** A slot has the length of its text, and then its bytes. Longer texts are not remembered. */
 const SLOT_BYTES = 128;
@@ -57,19 +54,9 @@ export function latin1Text(bytes: Uint8Array, start = 0, end = bytes.byteLength)
 
 /** Like {@link latin1Text}, for a text that is unlikely to come again. */
 export function newLatin1Text(bytes: Uint8Array, start: number, end: number): string {
+  if (latin1Slice && end - start >= NATIVE_LENGTH) return latin1Slice.call(bytes, start, end);
   let text = "";
-  if (end - start < NATIVE_LENGTH) {
-    for (let at = start; at < end; at += 1) text += String.fromCharCode(bytes[at] ?? 0);
-    return text;
-  }
-  if (isAscii(bytes, start, end)) {
-    return decoder.decode(end - start === bytes.byteLength ? bytes : bytes.subarray(start, end));
-  }
-  for (let at = start; at < end; at += ARGUMENTS_MAX) {
-    const part = bytes.subarray(at, Math.min(end, at + ARGUMENTS_MAX));
-    // `apply` accepts an array-like, and is several times faster than spreading an iterator.
-    text += String.fromCharCode.apply(undefined, part as unknown as number[]);
-  }
+  for (let at = start; at < end; at += 1) text += String.fromCharCode(bytes[at] ?? 0);
   return text;
 }
 
@@ -86,8 +73,9 @@ export function isAscii(bytes: Uint8Array, start: number, end: number): boolean 
  */
 export function putAscii(bytes: Uint8Array, start: number, text: string): boolean {
   const { length } = text;
-  if (length >= NATIVE_LENGTH) {
-    return encoder.encodeInto(text, bytes.subarray(start, start + length)).read === length;
+  if (utf8Write && length >= NATIVE_LENGTH) {
+    const isFull = utf8Write.call(bytes, text, start, length) === length;
+    return isFull && isAscii(bytes, start, start + length);
   }
   for (let at = 0; at < length; at += 1) {
     const unit = unitAt(text, at);

@@ -2,16 +2,18 @@
 // time, because one request costs about as much for 4 KiB as for 12 bytes.
 import { randomFillSync } from "node:crypto";
 
-const pool = Buffer.alloc(4096);
-/** The number of bytes of the pool that have been used. No byte is used twice. */
-let used = pool.byteLength;
+const pool = Buffer.alloc(4_096);
+/** The pool as text, and the number of its characters that have been used. None is used twice. */
+let [text, used] = ["", 0];
 
-/** Unguessable base64url text of this many bytes, at most 4,096. */
+/** Unguessable base64url text of this many bytes: a multiple of three, and at most 4,095. */
 export function randomText(bytes: number): string {
-  if (used + bytes > pool.byteLength) {
+  const length = (bytes / 3) * 4;
+  if (used + length > text.length) {
     randomFillSync(pool);
-    used = 0;
+    // The last byte alone would give a character that is not uniform.
+    [text, used] = [pool.toString("base64url", 0, 4_095), 0];
   }
-  used += bytes;
-  return pool.toString("base64url", used - bytes, used);
+  used += length;
+  return text.slice(used - length, used);
 }

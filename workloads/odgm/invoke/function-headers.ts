@@ -55,8 +55,8 @@ const NOT_PASSED_ON: ReadonlySet<string> = new Set([
 /** A copy of the caller's headers without those that no function may get, in any spelling. */
 export function passedOn(headers: DataCall["headers"]): Record<string, string> {
   const passed: Record<string, string> = {};
-  for (const [name, value] of Object.entries(headers)) {
-    if (!NOT_PASSED_ON.has(name.toLowerCase())) passed[name] = value;
+  for (const name of Object.keys(headers)) {
+    if (!NOT_PASSED_ON.has(name.toLowerCase())) passed[name] = headers[name] ?? "";
   }
   return passed;
 }

@@ -108,7 +108,9 @@ export class Member {
 
   /** The served collections, by name. Resting classes of a grid are left out. */
   get collections(): readonly ServedCollection[] {
-    return [...this.#collections.values()].filter(({ spec }) => !spec.resting);
+    const served: ServedCollection[] = [];
+    for (const one of this.#collections.values()) if (!one.spec.resting) served.push(one);
+    return served;
   }
 
   /** Whether it was started as a member of a grid. */

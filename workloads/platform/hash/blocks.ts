@@ -5,15 +5,17 @@ import { readFileSync } from "node:fs";
 
 import koffi from "koffi";
 
-import { xxh3 } from "./index.ts";
+import { xxh128Text, xxh3 } from "./index.ts";
 
 /** koffi returns a number instead of a bigint if the value fits into one. */
 type HashAt = (address: number, lengthBytes: number) => number | bigint;
 
 type HashOf = (data: Uint8Array, lengthBytes: number) => number | bigint;
 
+type Hash128Of = (data: Uint8Array, bytes: number) => Record<"low" | "high", number | bigint>;
+
 /** Binds the native hash functions on Linux. Other systems use the addon's functions. */
-function bind(): { readonly hashAt: HashAt; readonly hashOf: HashOf } | undefined {
+function bind(): { hashAt: HashAt; hashOf: HashOf; hash128Of: Hash128Of } | undefined {
   if (process.platform !== "linux") return undefined;
   const maps = readFileSync("/proc/self/maps", "utf8");
   const library = / (\/.*\/xxhash-addon\/.*\.node)$/m.exec(maps)?.[1];
@@ -21,19 +23,28 @@ function bind(): { readonly hashAt: HashAt; readonly hashOf: HashOf } | undefine
   // On x86 the dispatching form chooses the widest vector instructions of the processor.
   const name = process.arch === "x64" ? "XXH3_64bits_dispatch" : "XXH3_64bits";
   const loaded = koffi.load(library);
+  const halves = koffi.struct({ low: "uint64_t", high: "uint64_t" });
   return {
     hashAt: loaded.func(`uint64_t ${name}(uintptr_t data, size_t length)`),
     hashOf: loaded.func(`uint64_t ${name}(const void *data, size_t length)`),
+    hash128Of: loaded.func("XXH3_128bits", halves, ["const void *", "size_t"]),
   };
 }
 
-const { hashAt, hashOf } = bind() ?? {};
+const { hashAt, hashOf, hash128Of } = bind() ?? {};
 const EMPTY_HASH = xxh3(new Uint8Array(0));
 
 /** {@link xxh3}, with the widest vector instructions and without an allocation. */
 export function xxh3Direct(data: Uint8Array): bigint {
   if (data.byteLength === 0) return EMPTY_HASH;
   return hashOf === undefined ? xxh3(data) : BigInt(hashOf(data, data.byteLength));
+}
+
+/** {@link xxh128Text} in hexadecimal digits, without the Buffer that the addon allocates. */
+export function xxh128Direct(data: Uint8Array): string {
+  if (hash128Of === undefined || data.byteLength === 0) return xxh128Text(data, "hex");
+  const { high, low } = hash128Of(data, data.byteLength);
+  return ((BigInt(high) << 64n) | BigInt(low)).toString(16).padStart(32, "0");
 }
 
 /** Calls `take` with {@link xxh3} of each block of `data`, in order; the last may be short. */

@@ -38,6 +38,7 @@ export class TraceMember {
   #others(headers: Headers): string {
     const state = headers["tracestate"] ?? "";
     const others = state.includes(this.#name) ? state.replace(this.#pattern, "") : state;
-    return others.includes(",") ? others.replace(/^\s*,/, "") : others;
+    const rest = others.trimStart();
+    return rest.startsWith(",") ? rest.slice(1) : others;
   }
 }

@@ -52,7 +52,7 @@ export class ByteWriter {
     this.reserve(VARINT_BYTES_MAX);
     let rest = value;
     while (rest >= 0x80) {
-      this.buffer[this.length] = (rest % 0x80) | 0x80;
+      this.buffer[this.length] = (rest & 0x7f) | 0x80;
       this.length += 1;
       rest = Math.floor(rest / 0x80);
     }
@@ -94,11 +94,12 @@ export class ByteWriter {
   /** Returns the output as an array of its own. The writer must not be used afterwards. */
   finish(): Uint8Array {
     if (this.references === undefined) return this.buffer.slice(0, this.length);
-    return joined(this.finishRope());
+    return this.finishShortLived();
   }
 
   /** Like `finish`, for a short-lived result, which then needs no buffer of its own. */
   finishShortLived(): Uint8Array {
+    if (this.references === undefined) return this.buffer.subarray(0, this.length);
     return joined(this.finishRope());
   }
 

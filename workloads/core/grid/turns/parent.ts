@@ -32,11 +32,15 @@ const LOCK_PREFIX_LENGTH = 4;
 
 /**
  * Adds the parent to the headers for the calls that this turn makes. The headers must already
- * contain the name of the turn's lock.
+ * contain the name of the turn's lock as their newest.
  */
-export function withParent(headers: Headers, parent: Parent): Headers {
+export function withParent(
+  headers: Headers,
+  parent: Parent,
+  lockName = lockNames(headers)[0] ?? "",
+): Headers {
   const { turn, age, isDurable, partition, namespace, cls } = parent;
-  const lock = lockNames(headers)[0]?.slice(0, LOCK_PREFIX_LENGTH) ?? "";
+  const lock = lockName.slice(0, LOCK_PREFIX_LENGTH);
   const place = `${partition}:${namespace}:${encodeURIComponent(cls)}`;
   return PARENT.write(headers, `${turn}:${lock}:${age}:${isDurable ? 1 : 0}:${place}`);
 }

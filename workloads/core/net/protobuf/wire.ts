@@ -297,7 +297,7 @@ export class WireWriter {
   #push(value: number): void {
     let rest = value;
     while (rest >= 0x80) {
-      this.#bytes[this.#length++] = (rest % 128) | 0x80;
+      this.#bytes[this.#length++] = (rest & 0x7f) | 0x80;
       rest = Math.floor(rest / 128);
     }
     this.#bytes[this.#length++] = rest;

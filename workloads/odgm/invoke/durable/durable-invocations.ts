@@ -1,4 +1,3 @@
-import { InFlight } from "#api/base/index.ts";
 import { Crash_Cause } from "#api/gen/oaas-stream_pb.ts";
 import { INTERRUPTION_MARK } from "#api/workload/oaas/calls/marks.ts";
 import { NOTICES_HEADER } from "#api/workload/oaas/calls/suspects.ts";
@@ -12,6 +11,7 @@ import { keyOfId } from "#workloads/core/grid/invocations/index.ts";
 import { PING_MS } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure, type Responder } from "#workloads/platform/index.ts";
 
+import { ByPartition } from "../../base/by-partition.ts";
 import type { Cancel } from "../../base/call.ts";
 import { guarded, refuse } from "../../base/errors.ts";
 import { memberClock } from "../../base/member-clock.ts";
@@ -56,8 +56,8 @@ interface ActiveRun {
  */
 export class DurableInvocations {
   readonly #host: DurableHost;
-  /** The runs in progress, by `runKey`. `#run` adds an entry and removes it when the run ends. */
-  readonly #running = new InFlight<string, ActiveRun>();
+  /** The runs in progress, by id. `#run` adds an entry and removes it when the run ends. */
+  readonly #running = new ByPartition<ActiveRun>();
 
   constructor(host: DurableHost) {
     this.#host = host;
@@ -70,8 +70,7 @@ export class DurableInvocations {
   answer(call: NewDurableCall, stored: Invocation | undefined, respond: Responder): Cancel {
     const host = this.#host;
     const head = headOf(call);
-    const name = runKey(call);
-    const running = this.#running.get(name);
+    const running = this.#find(call);
     if ((stored?.fingerprint ?? running?.fingerprint ?? head.fingerprint) !== head.fingerprint) {
       respond.fail(keyReused(call.id));
       return undefined;
@@ -83,7 +82,7 @@ export class DurableInvocations {
     const leave = (): void => {
       clearInterval(notice);
       detach?.();
-      this.#running.get(name)?.waiters.delete(waiter);
+      this.#find(call)?.waiters.delete(waiter);
     };
     const waiter = (result: Uint8Array | GrpcFailure, repeated = false): void => {
       leave();
@@ -97,12 +96,12 @@ export class DurableInvocations {
       stored === undefined && commitsOnce(host, call)
         ? new MethodRun(host, call, head, onEnd)
         : new DurableRun(host, call, { ...head, kind: "open", work: undefined }, onEnd);
-    if (running === undefined) this.#run(name, head, runOf, waiter);
+    if (running === undefined) this.#run(call, head, runOf, waiter);
     else running.waiters.add(waiter);
     // A function that has begun keeps running, so a retry finds its result.
     return () => {
       leave();
-      const left = this.#running.get(name);
+      const left = this.#find(call);
       if (left?.waiters.size === 0) left.run.withdrawIfUnrun?.();
     };
   }
@@ -116,7 +115,7 @@ export class DurableInvocations {
     const fail = (failure: GrpcFailure): void => respond.fail(failure);
     let command = call.fn.durable ? acceptCommand(call) : queueCommand(call);
     const known = findStored(call);
-    const running = this.#running.get(runKey(call));
+    const running = this.#find(call);
     if (![command.fingerprint, ""].includes((known ?? running ?? command).fingerprint)) {
       fail(keyReused(id));
       return;
@@ -152,11 +151,10 @@ export class DurableInvocations {
    * Returns false and does nothing if this member is already running the invocation.
    */
   start(call: DurableCall, first: InvocationCommand, onEnd: RunEnd): boolean {
-    const name = runKey(call);
-    if (this.#running.has(name)) return false;
+    if (this.#find(call) !== undefined) return false;
     const fingerprint = "fingerprint" in first ? first.fingerprint : "";
     this.#run(
-      name,
+      call,
       { fingerprint, fn: call.fn.name },
       (ended) => new DurableRun(this.#host, call, first, ended),
       onEnd,
@@ -170,12 +168,11 @@ export class DurableInvocations {
    */
   seal(call: NewDurableCall, refusal: GrpcFailure, respond: Responder): Cancel {
     const { id } = call;
-    const name = runKey(call);
     const head = headOf(call);
     const stored = findStored(call);
     if (stored?.result !== undefined) return this.answer(call, stored, respond);
     const goesOn = refuse("LOCK_CONFLICT", `invocation "${keyOfId(id)}" has begun and goes on`);
-    const running = this.#running.get(name);
+    const running = this.#find(call);
     if ((stored ?? running ?? head).fingerprint !== head.fingerprint) throw keyReused(id);
     if (!maySeal(call, stored) || running?.run.withdraw(goesOn) === false) throw goesOn;
     const resultOf = (outcome: InvocationOutcome | GrpcFailure): Uint8Array | GrpcFailure => {
@@ -194,7 +191,7 @@ export class DurableInvocations {
         proposeSeal(this.#host, { call, stored, refusal }, guarded(end, end));
       return { start, withdraw: () => false };
     };
-    this.#run(name, head, runOf, answering(respond));
+    this.#run(call, head, runOf, answering(respond));
     return undefined;
   }
 
@@ -204,7 +201,7 @@ export class DurableInvocations {
   async cancel(at: CancelledCall): Promise<InvocationOutcome> {
     const outcome = await cancelCall(this.#host, at);
     if (outcome.kind !== "done") return outcome;
-    this.#running.get(runKey(at))?.run.withdraw(cancelled());
+    this.#find(at)?.run.withdraw(cancelled());
     this.#host.turns.wake({ ...at, object: at.call.object });
     return outcome;
   }
@@ -221,12 +218,12 @@ export class DurableInvocations {
    * was started from the stored record.
    */
   runningFingerprint(call: RunPlace): string | undefined {
-    return this.#running.get(runKey(call))?.fingerprint;
+    return this.#find(call)?.fingerprint;
   }
 
   /** Describes an invocation that this member is running, also one that has no record yet. */
   findRunning(call: RunPlace): Pick<ActiveRun, "fn" | "atMs"> | undefined {
-    return this.#running.get(runKey(call));
+    return this.#find(call);
   }
 
   /** The attempt of a durable call, while its function runs on this member. */
@@ -239,18 +236,23 @@ export class DurableInvocations {
     return this.#host.stages.find(token);
   }
 
+  #find(call: RunPlace): ActiveRun | undefined {
+    return this.#running.at(call).get(call.id);
+  }
+
   #run(
-    name: string,
+    call: RunPlace,
     { fingerprint, fn }: Pick<ActiveRun, "fingerprint" | "fn">,
     runOf: (onEnd: RunEnd) => ActiveRun["run"],
     first: RunEnd,
   ): void {
-    const waiters = new Set([first]);
+    const waiters = new Set<RunEnd>().add(first);
+    const running = this.#running.at(call);
     const run = runOf((result, repeated) => {
-      this.#running.delete(name);
+      running.delete(call.id);
       for (const waiter of waiters) waiter(result, repeated === true || waiter !== first);
     });
-    this.#running.set(name, { fingerprint, fn, atMs: memberClock.nowMs(), run, waiters });
+    running.set(call.id, { fingerprint, fn, atMs: memberClock.nowMs(), run, waiters });
     run.start();
   }
 }

@@ -12,7 +12,7 @@ import type { Invocation, InvocationResult } from "#workloads/core/grid/invocati
 import { limitResultSize } from "#workloads/core/grid/invocations/index.ts";
 import { FUNCTION_HEADER, INVOCATION_STATE_HEADER } from "#workloads/core/net/rest/index.ts";
 import { encoded, WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
-import { xxh128Text } from "#workloads/platform/hash/index.ts";
+import { xxh128Direct } from "#workloads/platform/hash/blocks.ts";
 import { GrpcFailure, status as GrpcStatus } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
@@ -159,5 +159,5 @@ export function invocationFingerprint(method: Method, request: Uint8Array): stri
     else if (fields.number === 7) object = fields.text();
   }
   const head = Buffer.from(JSON.stringify([method, cls, fn, object]));
-  return xxh128Text(payload.byteLength === 0 ? head : Buffer.concat([head, payload]), "hex");
+  return xxh128Direct(payload.byteLength === 0 ? head : Buffer.concat([head, payload]));
 }

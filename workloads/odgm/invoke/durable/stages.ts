@@ -65,7 +65,7 @@ export interface Stage {
 export class Stages {
   readonly #mayGrow: () => boolean;
   /** Stages by class and object. After a move within this member, the target's run takes over. */
-  readonly #open = new InFlight<string, Stage>();
+  readonly #open = new Map<string, InFlight<string, Stage>>();
   /** The attempts of workflows, by `workflowName`. */
   readonly #workflows = new InFlight<string, RunningAttempt>();
 
@@ -75,7 +75,7 @@ export class Stages {
 
   /** Whether no stage is open. Workflows have none. */
   get isEmpty(): boolean {
-    return this.#open.size === 0;
+    return [...this.#open.values()].every(({ size }) => size === 0);
   }
 
   /** Routes the reads and writes that carry this token to a layer over `reader`. */
@@ -90,7 +90,7 @@ export class Stages {
     }: Pick<Stage, "token" | "pipeline" | "attempt" | "notes"> & { readonly reader: RecordReader },
   ): Stage {
     const cls = collection.name;
-    const name = `${cls}/${object}`;
+    const open = this.#open.get(cls) ?? new InFlight<string, Stage>();
     // A full disk refuses a keyed call before it starts, but lets a call that has started finish.
     const limits =
       id === undefined
@@ -100,16 +100,17 @@ export class Stages {
     const { term, sequence } = token;
     const tokenText = renderExclusiveToken({ term, sequence, cls, object, staged: true });
     const close = (): void => {
-      if (this.#open.get(name) === stage) this.#open.delete(name);
+      if (open.get(object) === stage) open.delete(object);
     };
     const stage: Stage = { token, tokenText, staged, pipeline, attempt, notes, close };
-    this.#open.set(name, stage);
+    open.set(object, stage);
+    this.#open.set(cls, open);
     return stage;
   }
 
   /** The stage of this token, while its function runs. */
   find({ cls, object, term, sequence }: HeldToken): Stage | undefined {
-    const stage = this.#open.get(`${cls}/${object}`);
+    const stage = this.#open.get(cls)?.get(object);
     return stage?.token.term === term && stage.token.sequence === sequence ? stage : undefined;
   }
 
@@ -124,13 +125,15 @@ export class Stages {
 
   /** The running attempt of the durable call with this id or key. */
   findAttempt(cls: string, object: string, id: string): RunningAttempt | undefined {
-    const attempt = this.#open.get(`${cls}/${object}`)?.attempt;
+    const attempt = this.#open.get(cls)?.get(object)?.attempt;
     return attempt?.id === id ? attempt : this.#workflows.get(workflowName(cls, object, id));
   }
 
   /** Stops the durable attempts that can no longer record their steps or result. */
   abandonStale(): void {
-    for (const { attempt } of this.#open.values()) attempt?.abandonIfStale();
+    for (const open of this.#open.values()) {
+      for (const { attempt } of open.values()) attempt?.abandonIfStale();
+    }
     for (const attempt of this.#workflows.values()) attempt.abandonIfStale();
   }
 }

@@ -1,7 +1,7 @@
 import { type InFlight, backoffMs, type CancelTimer, type Logger } from "#api/base/index.ts";
 import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";
 import { chainOf } from "#workloads/core/grid/call-metadata/index.ts";
-import type { Conflict } from "#workloads/core/grid/turns/index.ts";
+import type { Conflict, Parent } from "#workloads/core/grid/turns/index.ts";
 import {
   isNested,
   Line,
@@ -65,6 +65,14 @@ interface Claim {
   stopPause?: CancelTimer | undefined;
 }
 
+/** The calls that wait for one object. */
+interface Queue {
+  readonly line: Line<Claim>;
+  /** The calls in the line, and those that pause outside it under wait-die. */
+  readonly waiting: Set<Claim>;
+  readonly used: Record<keyof typeof WAITING_MAX, number>;
+}
+
 /**
  * The running turn of one object, and the calls that wait for theirs.
  *
@@ -75,25 +83,24 @@ interface Claim {
  * a durable call holds the object, only that call and those that it admits get a turn.
  */
 export class ObjectTurns {
-  readonly callers: NestedCallers;
   readonly #host: TurnsHost;
   readonly #object: string;
   readonly #byTurn: InFlight<string, NestedCallers>;
   readonly #onIdle: () => void;
-  readonly #line = new Line<Claim>();
-  /** The calls in the line, and those that pause outside it under wait-die. */
-  readonly #waiting = new Set<Claim>();
+  /** Made by `#addCaller` for the first nested caller. */
+  #callers: NestedCallers | undefined;
+  /** Made by `#startWaiting`. Most objects are idle again before a second call arrives. */
+  #queue: Queue | undefined;
   /** Made by `#leave` when a caller first gives up. */
   #lost: LostCallers | undefined;
-  readonly #used = { plain: 0, nested: 0 };
   /** Set by `#begin`, and reset when the turn is over. */
   #running: { readonly claim: Claim; readonly turn: Turn } | undefined;
   /** Set while `advance` runs, so that turns which end at once do not deepen the stack. */
   #isAdvancing = false;
 
   /**
-   * The callers are listed in `byTurn` while a turn runs. `onIdle` is called when no call runs or
-   * waits any more.
+   * Nested callers are listed in `byTurn` while a turn runs. `onIdle` is called when no call runs
+   * or waits any more.
    */
   constructor(
     host: TurnsHost,
@@ -101,7 +108,6 @@ export class ObjectTurns {
     byTurn: InFlight<string, NestedCallers>,
     onIdle: () => void,
   ) {
-    this.callers = new NestedCallers(host);
     this.#host = host;
     this.#object = object;
     this.#byTurn = byTurn;
@@ -117,7 +123,7 @@ export class ObjectTurns {
     const { id, headers, waitMs = Infinity } = request;
     const kind = isNested(headers) ? "nested" : "plain";
     const room = request.isStored === true ? undefined : kind;
-    if (room !== undefined && this.#used[room] >= WAITING_MAX[room]) {
+    if (room !== undefined && (this.#queue?.used[room] ?? 0) >= WAITING_MAX[room]) {
       this.#host.onShed?.(at.collection.name, request.fn.name);
       request.refuse(refuse("OVERLOADED", `too many calls wait for "${this.#object}"`));
       return () => undefined;
@@ -138,15 +144,17 @@ export class ObjectTurns {
       hasEffects: false,
     };
     if (id === undefined && kind === "nested") {
-      claim.detach = this.callers.add(name, headers, (victim) =>
+      claim.detach = this.#addCaller(name, headers, (victim) =>
         this.#refuse(claim, this.#conflict(victim, claim.hasEffects)),
       );
     }
-    this.#startWaiting(claim);
-    this.#line.add(claim, this.#hasNestedCaller(claim));
-    if (kind === "nested") this.#running?.claim.request.hurry?.();
-    else if (room === "plain") this.#overtake();
-    this.advance();
+    if (this.#isFreeFor(claim)) this.advance(claim);
+    else {
+      this.#startWaiting(claim).add(claim, this.#hasNestedCaller(claim));
+      if (kind === "nested") this.#running?.claim.request.hurry?.();
+      else if (room === "plain") this.#overtake();
+      this.advance();
+    }
     this.#setDeadline(claim);
     return () => this.#leave(claim);
   }
@@ -157,26 +165,27 @@ export class ObjectTurns {
     headers: DataCall["headers"],
     refuseCaller: TurnRequest["refuse"],
   ): () => void {
-    const detach = this.callers.add(id, headers, (victim) => {
-      const claim = this.#line.find(id);
+    const detach = this.#addCaller(id, headers, (victim) => {
+      const claim = this.#queue?.line.find(id);
       // A stored call goes on without its caller, which counts as an effect.
       if (claim === undefined || isStored(claim)) refuseCaller(this.#conflict(victim, true));
       else this.#refuse(claim, this.#conflict(victim, claim.hasEffects));
     });
-    const waiting = this.#line.find(id);
-    if (waiting !== undefined) this.#line.add(waiting, true);
+    const waiting = this.#queue?.line.find(id);
+    if (waiting !== undefined) this.#queue?.line.add(waiting, true);
     return () => {
       detach();
       this.#checkIdle();
     };
   }
 
-  /** Begins the next call if the object is free. */
-  advance(): void {
+  /** Begins the next call if the object is free. `first` is a call that has not had to wait. */
+  advance(first?: Claim): void {
     if (this.#isAdvancing) return;
     this.#isAdvancing = true;
     try {
-      for (let next = this.#next(); next; next = this.#next()) this.#begin(next.claim, next.holder);
+      if (first !== undefined) this.#begin(first, undefined);
+      for (let next = this.#next(); next; next = this.#next()) this.#admit(next.claim, next.holder);
     } finally {
       this.#isAdvancing = false;
     }
@@ -188,7 +197,8 @@ export class ObjectTurns {
    * that has ended without a turn, or a running call that makes no progress.
    */
   check(): void {
-    for (const claim of this.#waiting) {
+    const waiting = this.#queue?.waiting ?? [];
+    for (const claim of waiting) {
       const failure = this.#read(claim, () => placeRefusal(claim.at));
       // Later calls wait at the same shard or at its successor.
       if (failure === undefined) break;
@@ -196,17 +206,56 @@ export class ObjectTurns {
     }
     const sinceMs = this.#running?.claim.sinceMs ?? Infinity;
     const isNewer = (claim: Claim): boolean => claim.room === "plain" && claim.sinceMs > sinceMs;
-    if ([...this.#waiting].some(isNewer)) this.#overtake();
+    if ([...waiting].some(isNewer)) this.#overtake();
     this.advance();
   }
 
+  #isFreeFor({ request, sinceMs, leavesAtMs }: Claim): boolean {
+    if (this.#isBusy || leavesAtMs < sinceMs) return false;
+    try {
+      return request.holder() === undefined;
+    } catch {
+      // `#next` reads the holder again, and refuses the call with this failure.
+      return false;
+    }
+  }
+
+  get #isBusy(): boolean {
+    return this.#isAdvancing || this.#running !== undefined || (this.#queue?.waiting.size ?? 0) > 0;
+  }
+
+  #isWaiting(claim: Claim): boolean {
+    return this.#queue?.waiting.has(claim) === true;
+  }
+
+  #addCaller(...caller: Parameters<NestedCallers["add"]>): () => void {
+    if (this.#callers === undefined) {
+      this.#callers = new NestedCallers(this.#host);
+      this.#watch();
+    }
+    return this.#callers.add(...caller);
+  }
+
+  /** Lets probes find the nested callers that wait for the running turn. */
+  #watch(): void {
+    if (this.#running === undefined || this.#callers === undefined) return;
+    const { turn, claim } = this.#running;
+    this.#byTurn.set(turn.self.turn, this.#callers);
+    this.#callers.watch(turn, claim.name);
+  }
+
+  #parentsOf({ name }: Claim): readonly (Parent | undefined)[] {
+    return this.#callers?.parentsOf(name) ?? [];
+  }
+
   #next(): { readonly claim: Claim; readonly holder: string | undefined } | undefined {
-    if (this.#running !== undefined) return undefined;
-    for (const first of this.#waiting) {
+    if (this.#running !== undefined || this.#queue === undefined) return undefined;
+    const { waiting, line } = this.#queue;
+    for (const first of waiting) {
       const holder = this.#holder(first)?.id;
-      if (!this.#waiting.has(first)) continue;
+      if (!waiting.has(first)) continue;
       const isOverloaded = this.#lost?.isRecent(this.#host.time.clock.monotonicMs()) === true;
-      const claim = this.#line.next(holder, isOverloaded ? hasCaller : undefined);
+      const claim = line.next(holder, isOverloaded ? hasCaller : undefined);
       return claim && { claim, holder };
     }
     return undefined;
@@ -221,8 +270,7 @@ export class ObjectTurns {
     const { claim, turn } = this.#running;
     if (claim.room !== "plain" || claim.request.stepBack?.() !== true) return;
     (this.#lost ??= new LostCallers()).note(claim.sinceMs, this.#host.time.clock.monotonicMs());
-    this.#startWaiting(claim);
-    this.#line.addOldest(claim);
+    this.#startWaiting(claim).addOldest(claim);
     this.#setDeadline(claim);
     turn.end();
   }
@@ -241,19 +289,21 @@ export class ObjectTurns {
     }
   }
 
-  #begin(claim: Claim, holder: string | undefined): void {
+  #admit(claim: Claim, holder: string | undefined): void {
     // After a stall the turn can come before the timer, and the results of an earlier run's nested
     // calls may have expired meanwhile.
     if (!isStored(claim) && this.#host.time.clock.monotonicMs() > claim.leavesAtMs) {
       this.#refuseLate(claim);
-      return;
-    }
+    } else this.#begin(claim, holder);
+  }
+
+  #begin(claim: Claim, holder: string | undefined): void {
     const { headers, fn } = claim.request;
     const parent = parentOf(headers);
     // A stored call has lost its caller's headers, so it takes its age from its callers. If one
     // chain had two ages, another chain between them would win and lose in turn, and no call would
     // end.
-    const ages = this.callers.parentsOf(claim.name).flatMap((one) => one?.age ?? []);
+    const ages = this.#parentsOf(claim).flatMap((one) => one?.age ?? []);
     const self = {
       namespace: this.#host.leaders.namespace,
       cls: claim.at.collection.name,
@@ -269,16 +319,15 @@ export class ObjectTurns {
       onConflict: (failure) => this.#giveWay(claim, self.turn, failure),
       onOver: () => {
         this.#running = undefined;
-        this.#byTurn.delete(self.turn);
-        this.callers.unwatch();
-        if (!this.#waiting.has(claim)) claim.detach?.();
+        if (this.#callers !== undefined) this.#byTurn.delete(self.turn);
+        this.#callers?.unwatch();
+        if (!this.#isWaiting(claim)) claim.detach?.();
         this.advance();
       },
     });
     this.#stopWaiting(claim);
     this.#running = { claim, turn };
-    this.#byTurn.set(self.turn, this.callers);
-    this.callers.watch(turn, claim.name);
+    this.#watch();
     claim.request.begin(turn);
   }
 
@@ -308,20 +357,18 @@ export class ObjectTurns {
     claim.restarts += 1;
     claim.stopPause = this.#host.time.timers.schedule(pauseMs, () => {
       claim.stopPause = undefined;
-      if (goesLast) this.#line.add(claim, this.#hasNestedCaller(claim));
+      if (goesLast) line.add(claim, this.#hasNestedCaller(claim));
       this.advance();
     });
-    this.#startWaiting(claim);
+    const line = this.#startWaiting(claim);
     this.#setDeadline(claim);
     if (goesLast) return;
-    const suspects = new Set(releases.length === 0 ? this.#waiting : []);
+    const suspects = new Set(releases.length === 0 ? this.#queue?.waiting : []);
     const admits = (other: Claim): boolean =>
-      this.callers
-        .parentsOf(other.name)
-        .some(
+      this.#parentsOf(other).some(
           (parent) => suspects.has(other) || releases.some(({ admit }) => admit === parent?.turn),
         );
-    this.#line.addFirst({ call: claim, holder, admits, isReady: () => !claim.stopPause });
+    line.addFirst({ call: claim, holder, admits, isReady: () => !claim.stopPause });
   }
 
   #logRestart({ at, request, hasEffects, restarts }: Claim, { text, releases }: Conflict): void {
@@ -339,8 +386,8 @@ export class ObjectTurns {
     this.#host.log.warn(message, fields);
   }
 
-  #hasNestedCaller({ name }: Claim): boolean {
-    return this.callers.parentsOf(name).length > 0;
+  #hasNestedCaller(claim: Claim): boolean {
+    return this.#parentsOf(claim).length > 0;
   }
 
   #conflict(victim: CycleVictim | undefined, hasEffects: boolean): GrpcFailure {
@@ -348,7 +395,7 @@ export class ObjectTurns {
   }
 
   #setDeadline(claim: Claim): void {
-    if (!this.#waiting.has(claim) || isStored(claim) || claim.leavesAtMs === Infinity) return;
+    if (!this.#isWaiting(claim) || isStored(claim) || claim.leavesAtMs === Infinity) return;
     const { clock, timers } = this.#host.time;
     claim.stopDeadline?.();
     const leftMs = Math.max(0, claim.leavesAtMs - clock.monotonicMs());
@@ -360,16 +407,19 @@ export class ObjectTurns {
     this.#refuse(claim, lateRefusal(claim.at, this.#holder(claim), running));
   }
 
-  #startWaiting(claim: Claim): void {
-    this.#waiting.add(claim);
-    if (claim.room !== undefined) this.#used[claim.room] += 1;
+  /** Returns the line, to which the caller adds the call. */
+  #startWaiting(claim: Claim): Line<Claim> {
+    this.#queue ??= { line: new Line(), waiting: new Set(), used: { plain: 0, nested: 0 } };
+    this.#queue.waiting.add(claim);
+    if (claim.room !== undefined) this.#queue.used[claim.room] += 1;
+    return this.#queue.line;
   }
 
   /** Returns false if the call does not wait. */
   #stopWaiting(claim: Claim): boolean {
-    if (!this.#waiting.delete(claim)) return false;
-    if (claim.room !== undefined) this.#used[claim.room] -= 1;
-    this.#line.remove(claim);
+    if (this.#queue?.waiting.delete(claim) !== true) return false;
+    if (claim.room !== undefined) this.#queue.used[claim.room] -= 1;
+    this.#queue.line.remove(claim);
     claim.stopDeadline?.();
     claim.stopPause?.();
     return true;
@@ -386,7 +436,7 @@ export class ObjectTurns {
   }
 
   #refuse(claim: Claim, failure: GrpcFailure): void {
-    if (!this.#waiting.has(claim)) return;
+    if (!this.#isWaiting(claim)) return;
     this.#leave(claim);
     claim.request.refuse(failure);
   }
@@ -400,8 +450,7 @@ export class ObjectTurns {
   }
 
   #checkIdle(): void {
-    const isBusy = this.#isAdvancing || this.#running !== undefined || this.#waiting.size > 0;
-    if (!isBusy && this.callers.isEmpty) this.#onIdle();
+    if (!this.#isBusy && this.#callers?.isEmpty !== false) this.#onIdle();
   }
 }
 

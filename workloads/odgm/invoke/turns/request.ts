@@ -51,12 +51,3 @@ export interface TurnRequest {
    */
   readonly stepBack?: () => boolean;
 }
-
-/** Returns a name that identifies an object among all objects of this member. */
-export function lockNameOf(at: {
-  readonly collection: { readonly name: string };
-  readonly shard: { readonly partition: number };
-  readonly object: string | undefined;
-}): string {
-  return `${at.collection.name}/${at.shard.partition}/${at.object ?? ""}`;
-}

@@ -54,7 +54,7 @@ export class Turn {
   headers(headers: Headers, token: string): Headers {
     if (this.#options.isReentrant) this.#token = token;
     const locked = withLockName({ ...headers, [EXCLUSIVE_HEADER]: token }, this.#name);
-    return withParent(locked, this.self);
+    return withParent(locked, this.self, this.#name);
   }
 
   /**

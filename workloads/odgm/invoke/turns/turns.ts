@@ -10,11 +10,12 @@ import { isNested } from "#workloads/core/grid/turns/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
+import { ByPartition } from "../../base/by-partition.ts";
 import type { DataCall } from "../../base/call.ts";
 import { decodeBody } from "./leaders.ts";
 import type { NestedCallers } from "./nested-callers.ts";
 import { ObjectTurns, type TurnsHost } from "./object-turns.ts";
-import { lockNameOf, type TurnPlace, type TurnRequest } from "./request.ts";
+import type { TurnPlace, TurnRequest } from "./request.ts";
 import type { Turn } from "./turn.ts";
 
 /** Interval at which waiting calls are checked for a lost leadership, a move or an ended hold. */
@@ -25,9 +26,9 @@ export class Turns {
   /** Stops the periodic check. Running and waiting calls continue. */
   readonly close: CancelTimer;
   readonly #host: TurnsHost;
-  /** Turns by `lockNameOf`. An object has an entry while a call runs on it or waits for it. */
-  readonly #objects = new InFlight<string, ObjectTurns>();
-  /** The nested callers of each object with a running turn, by the id of that turn. */
+  /** Turns by object. An object has an entry while a call runs on it or waits for it. */
+  readonly #objects = new ByPartition<ObjectTurns>();
+  /** The nested callers that wait for a running turn, by the id of that turn. */
   readonly #byTurn = new InFlight<string, NestedCallers>();
 
   constructor(host: TurnsHost) {
@@ -65,22 +66,23 @@ export class Turns {
 
   /** Begins the next call of an object whose hold has ended outside a turn. */
   wake(at: TurnPlace): void {
-    this.#objects.get(lockNameOf(at))?.advance();
+    this.#objects.at(at).get(at.object ?? "")?.advance();
   }
 
   /** The running turn of the object. */
   current(at: TurnPlace): Turn | undefined {
-    return this.#objects.get(lockNameOf(at))?.current;
+    return this.#objects.at(at).get(at.object ?? "")?.current;
   }
 
   #objectAt(at: TurnPlace): ObjectTurns {
-    const name = lockNameOf(at);
-    const known = this.#objects.get(name);
+    const { object = "" } = at;
+    const objects = this.#objects.at(at);
+    const known = objects.get(object);
     if (known !== undefined) return known;
-    const made = new ObjectTurns(this.#host, at.object ?? "", this.#byTurn, () => {
-      if (this.#objects.get(name) === made) this.#objects.delete(name);
+    const made = new ObjectTurns(this.#host, object, this.#byTurn, () => {
+      if (objects.get(object) === made) objects.delete(object);
     });
-    this.#objects.set(name, made);
+    objects.set(object, made);
     return made;
   }
 

@@ -484,6 +484,16 @@ export function readToken(reader: ByteReader): ExclusiveToken {
 
 /** Encodes the outcome of a command. */
 export function encodeOutcome(outcome: PartitionOutcome): Uint8Array {
+  return outcome.kind === "invocation" && outcome.outcome.kind === "done"
+    ? CALL_DONE_BYTES
+    : encodeAnyOutcome(outcome);
+}
+
+/** The outcome of nearly every command of a call. */
+const CALL_DONE: PartitionOutcome = { kind: "invocation", outcome: { kind: "done" } };
+const CALL_DONE_BYTES = encodeAnyOutcome(CALL_DONE).slice();
+
+function encodeAnyOutcome(outcome: PartitionOutcome): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(OUTCOMES.indexOf(outcome.kind));
   switch (outcome.kind) {
@@ -531,7 +541,7 @@ export function encodeOutcome(outcome: PartitionOutcome): Uint8Array {
 
 /** Decodes an outcome. Asserts that it is valid, because this program has encoded it. */
 export function decodeOutcome(bytes: Uint8Array): PartitionOutcome {
-  return decodeKind(bytes, OUTCOMES, readOutcome);
+  return bytes === CALL_DONE_BYTES ? CALL_DONE : decodeKind(bytes, OUTCOMES, readOutcome);
 }
 
 function readOutcome(reader: ByteReader, kind: PartitionOutcome["kind"]): PartitionOutcome {

@@ -112,6 +112,8 @@ export class RaftMachine implements GroupMachine {
   /** The next entry's commands, by position. `removedBy` decodes them, and `apply` takes them. */
   private readonly decoded: ({ data: Uint8Array; asked: PartitionCommand } | undefined)[] = [];
   private state: GroupWriter | undefined;
+  /** The latest result of `recordWriter`, which a command needs several times. */
+  private records: { readonly state: GroupWriter; readonly writer: GroupWriter } | undefined;
   private count = 0;
   private timeMs = 0;
 
@@ -479,6 +481,11 @@ export class RaftMachine implements GroupMachine {
 
   /** A writer for records that move with their slot. */
   private recordWriter(state: GroupWriter): GroupWriter {
+    if (this.records?.state !== state) this.records = { state, writer: this.newWriter(state) };
+    return this.records.writer;
+  }
+
+  private newWriter(state: GroupWriter): GroupWriter {
     return {
       number: state.number,
       get: (key) => state.get(key),

@@ -22,6 +22,7 @@ export function rangesRemovedBy(
 ): readonly StoreRange[] {
   const isMove = command.kind === "move";
   const ids = isMove ? moves.wipedBy(command.command, state) : deletedBy(command, state, timeMs);
+  if (ids.length === 0) return NONE;
   return ids
     .filter((id) => (objectReader(state).record(id)?.entryCount ?? 0) > SMALL_ENTRIES_MAX)
     .map((id) => (isMove ? objectRange(state.number, id) : entryRange(state.number, id, {})));
