@@ -10,14 +10,11 @@ import {
   InvocationStatusSchema,
 } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import {
-  InvocationRequestSchema,
-  InvocationResponseSchema,
-  ObjectInvocationRequestSchema,
-} from "#api/gen/oprc-invoke_pb.ts";
+import { InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 import type { CallHeaders } from "#workloads/core/grid/call-metadata/index.ts";
 import { isIdempotencyKey, NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
+import { encodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { RestScope } from "#workloads/core/net/rest/index.ts";
 import {
@@ -66,25 +63,17 @@ export function serveInvoke(call: RestCall, route: Invoke): void {
     else answerInvocation(call, response);
   };
   call.withTypedBody((given) => {
-    const request = {
+    const objectId = route.kind === "invoke-object" ? route.object : undefined;
+    const request = encodeInvokeRequest({
       partitionId: scope.partition ?? 0,
       clsId: scope.cls,
       fnId: fn,
       options: given.options,
       payload: given.payload,
-    };
-    const what = { route, fn, headers, read: readResponse };
-    if (route.kind === "invoke-class") {
-      const method = Method.INVOKE_FN;
-      call.call({ ...what, method, request: encoded(InvocationRequestSchema, request) }, answer);
-      return;
-    }
-    const onObject = encoded(ObjectInvocationRequestSchema, {
-      ...request,
-      objectId: route.object,
+      objectId,
     });
-    const method = Method.INVOKE_OBJ;
-    call.call({ ...what, method, request: onObject }, answer);
+    const method = objectId === undefined ? Method.INVOKE_FN : Method.INVOKE_OBJ;
+    call.call({ route, fn, headers, read: readResponse, method, request }, answer);
   });
 }
 

@@ -26,13 +26,18 @@ import { GrpcFailure, status, type Responder } from "#workloads/platform/index.t
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { deadlineExceeded, refuse, toFailure } from "../base/errors.ts";
+import type { ServedCollection } from "../member/collection.ts";
+import type { Shard } from "../shards/shard.ts";
 import type { StagedCall } from "./durable/staged.ts";
 import type { Pipeline } from "./pipeline.ts";
-import type { LocalPartition } from "./plain-call.ts";
 
 /** A run on proposed state. */
 export interface StagedRun {
-  readonly at: LocalPartition & { readonly object: string | undefined };
+  readonly at: {
+    readonly collection: ServedCollection;
+    readonly shard: Shard;
+    readonly object: string | undefined;
+  };
   readonly staged: StagedCall;
   readonly pipeline: Pipeline;
 }

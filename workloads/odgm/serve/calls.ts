@@ -71,7 +71,8 @@ interface LocalWork {
   readonly shard: Shard;
 }
 
-interface CallParts extends Omit<CallingHost, "member" | "data" | "ownObjects">, Pick<QueueHost, "isHeld"> {
+interface CallParts
+  extends Omit<CallingHost, "member" | "data" | "ownObjects">, Pick<QueueHost, "isHeld"> {
   readonly log: Logger;
   /** The clock and timers for the deletion of unused files. */
   readonly cleanupTime: Time;

@@ -255,12 +255,11 @@ export class ClientConnection implements CallHost {
     const { connection } = this.#transport;
     const { path, headers, message, fullMs = 0 } = request;
     this.#encoder.setPeerTableSize(connection.peerTableBytes);
-    const fields = [
-      ...[":method", "POST", ":scheme", this.#scheme, ":path", path],
-      ...[":authority", this.#authority, "te", "trailers", "content-type", "application/grpc"],
-      ...["grpc-accept-encoding", ACCEPTED_ENCODINGS, "grpc-timeout", `${timeoutMs}m`],
-    ];
-    for (const [name, value] of Object.entries(headers)) fields.push(name, value);
+    const fields = [":method", "POST", ":scheme", this.#scheme, ":path", path];
+    fields.push(":authority", this.#authority, "te", "trailers");
+    fields.push("content-type", "application/grpc", "grpc-accept-encoding", ACCEPTED_ENCODINGS);
+    fields.push("grpc-timeout", `${timeoutMs}m`);
+    for (const name of Object.keys(headers)) fields.push(name, headers[name] ?? "");
     const lostMs = Math.floor(fullMs - timeoutMs);
     if (lostMs > fullMs * HELD_UP_SHARE) fields.push(HELD_UP_HEADER, String(lostMs));
     const stream = connection.open(this.#encoder.encode(fields), call);

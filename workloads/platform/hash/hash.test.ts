@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { xxh3Blocks, xxh3Direct } from "./blocks.ts";
-import { xxh3 } from "./index.ts";
+import { xxh128Direct, xxh3Blocks, xxh3Direct } from "./blocks.ts";
+import { xxh128Text, xxh3 } from "./index.ts";
 
 // The vectors of the published protocol.
 const vectors: readonly { name: string; given: Uint8Array; want: bigint }[] = [
@@ -19,6 +19,13 @@ describe("xxh3", () => {
   it("reads only the view it is given", () => {
     expect(xxh3(Buffer.from("xxpingxx").subarray(2, 6))).toBe(0x03400e82594d193an);
   });
+});
+
+it("xxh128Direct gives the addon's digits, also where a half begins with zeros", () => {
+  const inputs = Array.from({ length: 5_000 }, (_, at) => Buffer.from(`${at}`.repeat(at % 90)));
+  const want = inputs.map((data) => xxh128Text(data, "hex"));
+  expect(want.filter((text) => /^(?:.{16})?000/.test(text))).not.toEqual([]);
+  expect(inputs.map(xxh128Direct)).toEqual(want);
 });
 
 describe("xxh3Blocks", () => {

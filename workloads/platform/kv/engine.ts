@@ -557,7 +557,7 @@ export class LogEngine implements KvEngine {
 /** The most keys that the engine remembers as absent. */
 const ABSENT_KEYS_MAX = 2_048;
 /** Sizes of the first page of a scan, which is often the only one, and of the largest page. */
-const FIRST_PAGE = 16;
+const FIRST_PAGE = 4;
 const LAST_PAGE = 256;
 /**
  * This many removed keys start a checkpoint. They take little space in the log, but until they are

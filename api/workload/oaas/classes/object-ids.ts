@@ -72,11 +72,13 @@ export function parseIdPrefix(
  * URL, a header, a Zenoh key or a composite name. A Folded id is returned unchanged.
  */
 export function escapeId(id: string): string {
-  return id.replace(NOT_PLAIN, (run) =>
-    Array.from(utf8Encode(run), (byte) => `%${byte.toString(16).padStart(2, "0")}`)
-      .join("")
-      .toUpperCase(),
-  );
+  return id.search(NOT_PLAIN) < 0 ? id : id.replace(NOT_PLAIN, percentEncoded);
+}
+
+function percentEncoded(run: string): string {
+  let text = "";
+  for (const byte of utf8Encode(run)) text += `%${byte.toString(16).padStart(2, "0")}`;
+  return text.toUpperCase();
 }
 
 /** The inverse of {@link escapeId}; undefined if the text is not valid percent-encoding. */

@@ -109,14 +109,14 @@ export function deleteSteps(id: string, writer: RecordWriter): void {
 function encodeTotals(slot: number, steps: number, bytes: number): Uint8Array {
   const totals = new ByteWriter();
   for (const number of [slot, steps, bytes]) totals.varint(number);
-  return totals.finish();
+  return totals.finishShortLived();
 }
 
 function encodeResult(slot: number, result: Uint8Array): Uint8Array {
   const value = new ByteWriter();
   value.varint(slot);
   value.bytes(result);
-  return value.finish();
+  return value.finishShortLived();
 }
 
 function decodeTotals(value: Uint8Array | undefined) {

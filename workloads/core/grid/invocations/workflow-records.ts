@@ -44,5 +44,5 @@ export function listWorkflow(
     value.byte(watches ? 1 : 0);
   }
   const key = recordKeyOf(writer.number, KIND.workflows, object);
-  writer.set(key, list.size === 0 ? undefined : value.finish());
+  writer.set(key, list.size === 0 ? undefined : value.finishShortLived());
 }

@@ -108,3 +108,4 @@ export * from "./requests.ts";
 export * from "./runner-call.ts";
 export { openSealed, readSealed, SEAL_BYTES, sealedBytes, sealValue, writeSealed } from "./seal.ts";
 export type { Crc32, Sealable, Unsealed } from "./seal.ts";
+export { encodeInvokeRequest } from "./invoke-request.ts";

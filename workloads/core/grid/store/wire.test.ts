@@ -21,6 +21,7 @@ import {
 } from "#api/gen/oprc-data_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 
+import { encodeInvokeRequest } from "./invoke-request.ts";
 import {
   encodeCapabilities,
   encodeObjectEnvelope,
@@ -215,6 +216,27 @@ describe("requests", () => {
         expect(invoked).toMatchObject({ ...common(given), fn: key });
       }),
       { seed: 32 },
+    );
+  });
+
+  it("of calls have the bytes of the generated codec", async () => {
+    const text = fc.string({ unit: "grapheme" });
+    const call = fc.record({
+      partitionId: fc.nat(),
+      clsId: text,
+      fnId: text,
+      options: fc.dictionary(
+        fc.string().filter((name) => name !== "__proto__"),
+        text,
+      ),
+      payload: fc.uint8Array({ maxLength: 300 }),
+      objectId: fc.option(text, { nil: undefined }),
+    });
+    await fc.assert(
+      fc.property(call, (fields) => {
+        const schema = ObjectInvocationRequestSchema;
+        expect(encodeInvokeRequest(fields)).toEqual(toBinary(schema, create(schema, fields)));
+      }),
     );
   });
 

@@ -366,8 +366,8 @@ export class ObjectTurns {
     const suspects = new Set(releases.length === 0 ? this.#queue?.waiting : []);
     const admits = (other: Claim): boolean =>
       this.#parentsOf(other).some(
-          (parent) => suspects.has(other) || releases.some(({ admit }) => admit === parent?.turn),
-        );
+        (parent) => suspects.has(other) || releases.some(({ admit }) => admit === parent?.turn),
+      );
     line.addFirst({ call: claim, holder, admits, isReady: () => !claim.stopPause });
   }
 

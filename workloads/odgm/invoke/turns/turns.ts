@@ -66,7 +66,10 @@ export class Turns {
 
   /** Begins the next call of an object whose hold has ended outside a turn. */
   wake(at: TurnPlace): void {
-    this.#objects.at(at).get(at.object ?? "")?.advance();
+    this.#objects
+      .at(at)
+      .get(at.object ?? "")
+      ?.advance();
   }
 
   /** The running turn of the object. */

@@ -418,17 +418,22 @@ function encodeWrite(writer: ByteWriter, command: WriteCommand): void {
 function decodeWrite(reader: ByteReader, terms: WriteTerms | undefined): WriteCommand {
   const flags = reader.byte();
   const id = readText(reader);
-  const expected = (flags & HAS_VERSION) > 0 ? { expectedVersion: reader.varint() } : {};
-  const write: ObjectWrite =
+  const expectedVersion = (flags & HAS_VERSION) > 0 ? reader.varint() : undefined;
+  const write: Draft<ObjectWrite> =
     (flags & MUTATES) > 0
-      ? { kind: "mutate", id, ...expected, ...readMutation(reader, flags), ...(terms && { terms }) }
-      : { kind: "delete", id, ...expected, ...((flags & ERASES) > 0 && { erases: true }) };
+      ? readMutation(reader, flags, id)
+      : { kind: "delete", id, ...((flags & ERASES) > 0 && { erases: true }) };
+  if (expectedVersion !== undefined) write.expectedVersion = expectedVersion;
+  if (terms !== undefined && write.kind === "mutate") write.terms = terms;
   const identity = (flags & (IN_SESSION | HAS_KEY)) > 0 ? readIdentity(reader, flags) : undefined;
   const token = (flags & HAS_TOKEN) > 0 ? readToken(reader) : undefined;
   return { kind: "write", write, identity, token };
 }
 
-function readMutation(reader: ByteReader, flags: number) {
+/** A write that is being decoded. Spreading its optional fields would cost more than the rest. */
+type Draft<Write> = { -readonly [Name in keyof Write]: Write[Name] };
+
+function readMutation(reader: ByteReader, flags: number, id: string): Draft<ObjectWrite> {
   const sets: Entry[] = [];
   for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
     const key = readText(reader);
@@ -438,13 +443,11 @@ function readMutation(reader: ByteReader, flags: number) {
   for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
     deletes.push(readText(reader));
   }
-  return {
-    sets,
-    deletes,
-    create: (flags & CREATES) > 0,
-    ...((flags & HAS_EVENT) > 0 ? { event: reader.bytes(reader.remaining) } : {}),
-    ...((flags & REFUSES_CRDT) > 0 ? { refuseCrdtMerge: true } : {}),
-  };
+  const create = (flags & CREATES) > 0;
+  const write: Draft<ObjectWrite> = { kind: "mutate", id, sets, deletes, create };
+  if ((flags & HAS_EVENT) > 0) write.event = reader.bytes(reader.remaining);
+  if ((flags & REFUSES_CRDT) > 0) write.refuseCrdtMerge = true;
+  return write;
 }
 
 function encodeIdentity(writer: ByteWriter, identity: RequestIdentity): void {

@@ -1,6 +1,6 @@
 // The formulas of idempotency keys. A rerun that makes the same calls gets the same keys. Stored
 // results and records depend on these formulas, so a change needs a new call format.
-import { createHash, randomUUID } from "node:crypto";
+import { hash, randomUUID } from "node:crypto";
 
 import { isRecord } from "#api/base/index.ts";
 import type { KeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
@@ -14,7 +14,7 @@ const ID_LENGTH_MAX = 100;
 
 /** 16 bytes that identify these parts. */
 export function digestOf(parts: readonly (string | number)[]): Buffer {
-  return createHash("sha256").update(JSON.stringify(parts)).digest().subarray(0, 16);
+  return hash("sha256", JSON.stringify(parts), "buffer").subarray(0, 16);
 }
 
 /** The UUID (version 8) that identifies these parts, a form of key that providers accept. */
