@@ -128,9 +128,12 @@ export function isMethod({ functions }: CallingHost, fn: CollectionFunction): bo
   return !isInner(fn) && !fn.external && (fn.method || functions.isRunner(fn));
 }
 
-/** Whether the object's state is sent with the call. An external function never gets it. */
-function carriesState(host: CallingHost, { call, fn, spec }: Job): boolean {
-  const isStateful = call.method === Method.INVOKE_OBJ && !fn.stateless;
+/**
+ * Whether the object's state is sent with the call. An external function never gets it, and a
+ * workflow cannot use it.
+ */
+function carriesState(host: CallingHost, { call, fn, spec, terms }: Job): boolean {
+  const isStateful = call.method === Method.INVOKE_OBJ && !fn.stateless && !terms?.workflow;
   return isStateful && spec.shardType !== "Mst" && isMethod(host, fn);
 }
 
