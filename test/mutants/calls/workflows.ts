@@ -49,8 +49,8 @@ export const WORKFLOWS_MUTANTS: readonly Mutant[] = [
     id: "workflow-list-kept",
     breaks: "An object keeps the list of its workflows when all have ended.",
     file: "workloads/core/grid/invocations/workflow-records.ts",
-    find: "list.size === 0 ? undefined : value.finish()",
-    replace: "value.finish()",
+    find: "list.size === 0 ? undefined : value.finishShortLived()",
+    replace: "value.finishShortLived()",
     killers: [story("workflows")],
   },
 ];
