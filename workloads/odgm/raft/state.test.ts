@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { objectKey, shardKey } from "#workloads/core/grid/store/index.ts";
+import { objectKey, recordKey, shardKey, StoreError } from "#workloads/core/grid/store/index.ts";
 
 import { GroupState } from "./state.ts";
 
@@ -61,4 +61,23 @@ it("an empty range is scanned again only after a write into it", () => {
   expect([namesIn(1, 4), namesIn(2, 5)]).toEqual([[1], [4]]);
   state.set(key(2), new Uint8Array(1));
   expect(namesIn(2, 4)).toEqual([2]);
+});
+
+it("a damaged last record of a kind does not fail the reads of its other records", () => {
+  const stored = { value: Uint8Array.of(7), index: 1 };
+  const wanted = recordKey(SHARD, "", 16, "a");
+  const state = new GroupState({
+    number: SHARD,
+    store: {
+      get: (asked) => (asked === wanted ? stored : undefined),
+      scan: () => {
+        throw new StoreError("STORE_DAMAGED", "the last record");
+      },
+    },
+    committer: { openBatch: 1, add: NOTHING, writeBehind: NOTHING, whenDurable: NOTHING },
+    hasher: (data) => BigInt(data.byteLength),
+    seal: undefined,
+    isVoid: false,
+  });
+  expect(state.get(wanted)).toEqual(stored);
 });

@@ -3,6 +3,7 @@ import { ByteReader, ByteWriter, type LogIndex } from "#workloads/core/grid/raft
 import type { Store, StoreItem, StoreRange, StoreValue } from "#workloads/core/grid/store/index.ts";
 import type { ScanOrder, StoreWrite } from "#workloads/core/grid/store/index.ts";
 import {
+  isDamage,
   recordKey,
   scanWithChanges,
   shardKey,
@@ -183,14 +184,21 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     const kind = kindOf(text);
     if (kind === OBJECTS || this.options.isVoid) return false;
     let ceiling = this.ceilings.get(kind);
-    if (ceiling === undefined) {
-      const start = recordKey(this.number, "", kind);
-      const end = recordKey(this.number, "", kind + 1);
-      const [last] = this.options.store.scan({ start, end }, { reverse: true, limit: 1 });
-      ceiling = last === undefined ? "" : keyText(last.key);
-      this.ceilings.set(kind, ceiling);
-    }
+    if (ceiling === undefined) this.ceilings.set(kind, (ceiling = this.readCeiling(kind)));
     return text > ceiling;
+  }
+
+  private readCeiling(kind: number): string {
+    const start = recordKey(this.number, "", kind);
+    const end = recordKey(this.number, "", kind + 1);
+    try {
+      const [last] = this.options.store.scan({ start, end }, { reverse: true, limit: 1 });
+      return last === undefined ? "" : keyText(last.key);
+    } catch (cause: unknown) {
+      // A damaged record fails only the reads that need it.
+      if (isDamage(cause)) return keyText(end);
+      throw cause;
+    }
   }
 
   private stored(key: Uint8Array, text?: string): StoreValue | undefined {

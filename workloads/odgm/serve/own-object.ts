@@ -17,10 +17,13 @@ const NOTHING = new Uint8Array(0);
 
 /** Reads the object of a run without its rows. See {@link OwnObjects.read}. */
 export function readOwnObject(
-  { callers }: WriteHost,
-  { at: { collection, shard, object = "" }, staged }: StagedRun,
+  { member, callers }: WriteHost,
+  { at, staged }: StagedRun,
   headers: DataCall["headers"],
 ): ReturnType<OwnObjects["read"]> {
+  const { shard, object = "" } = at;
+  // The class may have been disabled while the call waited for its turn.
+  const collection = member.collection(at.collection.name);
   const call = admit([collection], callers, ownCall(Method.GET, NOTHING, headers));
   checkNotErased(shard, object);
   const hidden = hiddenFromCaller(collection.spec, callers, call);
@@ -34,7 +37,8 @@ export function writeOwnObject(
   headers: DataCall["headers"],
   request: Uint8Array,
 ): void {
-  const { collection, shard, object } = at;
+  const { shard, object } = at;
+  const collection = host.member.collection(at.collection.name);
   const asked = ownCall(Method.BATCH_SET_VALUES, request, headers);
   const call = admit([collection], host.callers, asked);
   const decoded = decodeWrite(call.method, request, host.decoding);
@@ -42,7 +46,7 @@ export function writeOwnObject(
   if (id !== object || decoded.request.cls !== collection.name) {
     throw refuse("INVALID_REQUEST", `the answer for object "${object}" writes another object`);
   }
-  const { write, hidden } = checkedWrite(host, call, at, decoded.write);
+  const { write, hidden } = checkedWrite(host, call, { collection, shard }, decoded.write);
   responseOf({ collection, shard, hidden, id }, staged.write(write, undefined, false));
 }
 
