@@ -57,7 +57,7 @@ it("a run reads what its answer has staged", () => {
 it.each([
   ["another object", batchOf("p.C", "b"), "INVALID_REQUEST"],
   ["another class", batchOf("p.D", "a"), "INVALID_REQUEST"],
-  ["malformed bytes", Uint8Array.of(0x0a, 0x7f), "MALFORMED_REQUEST"],
+  ["malformed bytes", Uint8Array.of(0x0a, 0x7f), "INVALID_REQUEST"],
 ])("an answer that writes %s stages nothing", (_, request, code) => {
   const { host, run, staged } = bedOf();
   expect(refusalOf(() => writeOwnObject(host, run, {}, request))).toBe(code);
