@@ -130,10 +130,7 @@ export class ServedFile {
 
   /** Stops the process that serves the file. */
   async stop(): Promise<void> {
-    this.#loading.abort();
-    this.#reviving.abort();
-    this.#isStopped = true;
-    await this.#loads.drained();
+    await this.#stopLoading();
     clearTimeout(this.#restart);
     const last = this.#current;
     this.#current = undefined;
@@ -142,12 +139,22 @@ export class ServedFile {
 
   /** Stops serving the class, because its file was deleted. */
   async remove(): Promise<void> {
+    const { owners } = this.#host;
+    await this.#stopLoading();
     const { name } = this;
+    if (name !== undefined) owners.delete(name);
     await this.stop();
-    if (name === undefined) return;
-    this.#host.owners.delete(name);
+    // The file may have come back while the last calls were finishing.
+    if (name === undefined || owners.has(name)) return;
     await this.#host.serve({ name, url: "", methods: [] });
     this.#host.tell(`${this.#file}: removed; ${name} is not served any more, its objects are kept`);
+  }
+
+  async #stopLoading(): Promise<void> {
+    this.#loading.abort();
+    this.#reviving.abort();
+    this.#isStopped = true;
+    await this.#loads.drained();
   }
 
   /** Replaces the served version with this module. Returns the problem, or undefined on success. */
@@ -189,16 +196,17 @@ export class ServedFile {
       const fault = `${name} ${removedMigrationsText(next.migrations, served)}`;
       return `${this.#file}: ${fault}; ${RESTORE_MIGRATIONS}. After a restart it runs anyway`;
     }
+    owners.set(name, this.#file);
     try {
       await serve({ name, url, revision, methods, indexes });
     } catch (cause: unknown) {
+      if (this.name !== name) owners.delete(name);
       await next.stop();
       return `${this.#file}: ${errorMessage(cause)}`;
     }
     const last = this.#current;
     this.#current = next;
     this.#problem = undefined;
-    owners.set(name, this.#file);
     if (last !== undefined && last.name !== name) {
       owners.delete(last.name);
       await serve({ name: last.name, url: "", methods: [] });

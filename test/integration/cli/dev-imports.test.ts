@@ -190,3 +190,38 @@ export default class Order extends OaaSObject {
   await dev.prints("often fired");
   expect(await answer).toBe('"old"');
 });
+
+it("keeps serving a class whose file comes back while its last call runs", async () => {
+  const source = (version: string): string => `import { existsSync } from "node:fs";
+import { method, OaaSObject } from "oaas";
+export default class Order extends OaaSObject {
+  @method({ stateless: true }) async go() {
+    if (${version === "old"}) {
+      process.once("SIGTERM", () => console.log("the process must end"));
+      console.log("the call runs");
+      while (!existsSync(${JSON.stringify(join(folder, "released"))})) {
+        await new Promise((resolve) => setTimeout(resolve, 20));
+      }
+      process.once("exit", () => console.log("the process has ended"));
+    }
+    return "${version}";
+  }
+  @method() ${version}Version() {}
+}`;
+  await rm(join(folder, "oaas.yaml"), { force: true });
+  await writeFiles(folder, { "order.ts": source("old") });
+  await dev.prints("oldVersion");
+  const answer = go();
+  await dev.prints("the call runs");
+  await rm(join(folder, "order.ts"));
+  await dev.prints("the process must end");
+  await writeFiles(folder, { "order.ts": source("new") });
+  await dev.prints("newVersion");
+  await writeFiles(folder, { released: "" });
+  expect(await answer).toBe('"old"');
+  await dev.prints("the process has ended");
+  // Another class loads only after the removal has had its turn.
+  await writeFiles(folder, { "other.ts": source("new").replace("Order", "Other") });
+  await dev.prints("shop.Other is live");
+  expect(await go()).toBe('"new"');
+});
