@@ -313,19 +313,19 @@ describe("availabilityText", () => {
 
 describe("the partitions of a class with methods", () => {
   const requirements = { throughputRps: 3_000 };
-  const advice = "set partitions to 8 for requirements.throughputRps 3000 at an assumed 700";
+  const advice = "set partitions to 4 for requirements.throughputRps 3000 at an assumed 1300";
   const isNew = { retainedReplicas: 0 };
   const one = { partitions: 1 };
 
   it.each<[string, Partial<DataInput>, number, string]>([
-    ["new data", isNew, 8, "3000 at an assumed 700 per partition"],
+    ["new data", isNew, 4, "3000 at an assumed 1300 per partition"],
     ["new data without methods", { ...isNew, hasMethods: false }, 1, "no requirement needs more"],
     ["new data of an Explicit class", { ...isNew, isExplicit: true }, 1, advice],
     ["retained data", { retainedReplicas: 1 }, 1, advice],
     ["data that could not be checked", {}, 1, advice],
     ["running data", { memory: one, plannedRps: 3_000 }, 1, advice],
     ["running data whose goal was raised", { memory: one, plannedRps: 100 }, 1, advice],
-    ["data that was new", { memory: { partitions: 8 }, plannedRps: 3_000 }, 8, "8: requirements"],
+    ["data that was new", { memory: { partitions: 4 }, plannedRps: 3_000 }, 4, "4: requirements"],
   ])("for %s", (_name, more, partitions, why) => {
     const given = { deployment: { requirements }, more: { hasMethods: true, ...more } };
     const planned = planData(input(given));

@@ -297,7 +297,7 @@ it("the reserve rises at the pace that the user has set", () => {
 });
 
 describe("data pods", () => {
-  const data = { addons: ["Odgm"], collection: { partitions: 8 }, ...goalOf(3_000) } as const;
+  const data = { addons: ["Odgm"], collection: { partitions: 8 }, ...goalOf(6_000) } as const;
 
   function created(
     spec: Partial<ClassRuntimeSpec>,
@@ -316,7 +316,7 @@ describe("data pods", () => {
   const enforcement = { mode: "Enforce", reserve: true } as const;
 
   it.each([
-    ["one per 700 calls/s", { enforcement }, 9, 5],
+    ["one per 1,300 calls/s", { enforcement }, 9, 5],
     ["within the ready nodes", { enforcement }, 2, 2],
     ["within maxReplicas", { enforcement, constraints: { maxReplicas: 3 } }, 9, 3],
     ["within the partitions", { enforcement, collection: { partitions: 2 } }, 9, 2],
@@ -335,7 +335,7 @@ describe("data pods", () => {
     const world = created({});
     const data = () => world.nfr?.capacity?.stages.find(({ stage }) => stage === "Data");
     world.run(2, { okRps: 20, runMs: 1, dataMillicores: 60 });
-    expect(data()).toMatchObject({ basis: "Assumed", throughputRps: "700" });
+    expect(data()).toMatchObject({ basis: "Assumed", throughputRps: "1300" });
     world.run(2, { okRps: 500, runMs: 1, dataMillicores: 125 }).run(4, "idle");
     expect(data()).toMatchObject({ basis: "Estimated", throughputRps: "2800" });
   });
@@ -345,7 +345,7 @@ describe("data pods", () => {
     world.edit({ enforcement });
     expect(world.run(2, "idle").collection?.spec.nodes).toBe(1);
     expect(world.met).toBe(
-      "Unknown Unproven: assumed 700 calls/s, seen 0, goal 3000 " +
+      "Unknown Unproven: assumed 1300 calls/s, seen 0, goal 6000 " +
         "(collection: 8 partitions on 1 data pod; the goal needs 5 of each)",
     );
   });
