@@ -111,22 +111,22 @@ async function shapeOver(
 
 describe("a deployment without a runtime in the cache", () => {
   it.each<[string, readonly Stored[], readonly number[]]>([
-    ["nothing", [], [8, 3]],
-    ["the volumes of another namespace", volumesOf("other"), [8, 3]],
+    ["nothing", [], [4, 3]],
+    ["the volumes of another namespace", volumesOf("other"), [4, 3]],
     ["only an identity record", [record], [1, 5]],
     ["only claims", claims, [1, 5]],
     ["only volumes", volumesOf(namespace), [1, 5]],
     ["claims and their volumes", [...claims, ...volumesOf(namespace)], [1, 5]],
-    ["a volume of planned partitions", [noted(0, "8")], [8, 3]],
+    ["a volume of planned partitions", [noted(0, "4")], [4, 3]],
     ["a volume of fewer partitions, which are not split", [noted(0, "2")], [2, 3]],
     ["a volume of raised partitions, whose replicas are unknown", [noted(0, "16")], [1, 3]],
-    ["a volume that left before a split", [noted(0, "8"), noted(1, "4")], [8, 3]],
-    ["the volumes of two identities", [noted(0, "8"), noted(0, "2", "b")], [2, 3]],
+    ["a volume that left before a split", [noted(0, "4"), noted(1, "2")], [4, 3]],
+    ["the volumes of two identities", [noted(0, "4"), noted(0, "2", "b")], [2, 3]],
     ["a volume with a damaged count", [noted(0, "2.5")], [1, 3]],
     ["only a collection", [collection], [1, 5]],
     ["the runtime of a deleted package", [runtimeOf("former", 1, 5)], [1, 5]],
     ["its own runtime of an older release", [runtimeOf("ours", 1, 9)], [1, 9]],
-    ["the runtime that it has just created", [runtimeOf("ours", 8, 3)], [8, 3]],
+    ["the runtime that it has just created", [runtimeOf("ours", 4, 3)], [4, 3]],
   ])("is planned over %s", async (_name, stored, want) => {
     expect(await shapeOver(stored)).toEqual(want);
   });

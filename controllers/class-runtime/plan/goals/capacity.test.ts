@@ -297,7 +297,7 @@ it("the reserve rises at the pace that the user has set", () => {
 });
 
 describe("data pods", () => {
-  const data = { addons: ["Odgm"], collection: { partitions: 8 }, ...goalOf(6_000) } as const;
+  const data = { addons: ["Odgm"], collection: { partitions: 8 }, ...goalOf(3_000) } as const;
 
   function created(
     spec: Partial<ClassRuntimeSpec>,
@@ -316,9 +316,9 @@ describe("data pods", () => {
   const enforcement = { mode: "Enforce", reserve: true } as const;
 
   it.each([
-    ["one per 1,300 calls/s", { enforcement }, 9, 5],
+    ["one per 1,300 calls/s", { enforcement }, 9, 3],
     ["within the ready nodes", { enforcement }, 2, 2],
-    ["within maxReplicas", { enforcement, constraints: { maxReplicas: 3 } }, 9, 3],
+    ["within maxReplicas", { enforcement, constraints: { maxReplicas: 2 } }, 9, 2],
     ["within the partitions", { enforcement, collection: { partitions: 2 } }, 9, 2],
     ["as written", { enforcement, collection: { partitions: 8, nodes: 1 } }, 9, 1],
     ["no more without methods", { enforcement, functions: [] }, 9, 1],
@@ -345,8 +345,8 @@ describe("data pods", () => {
     world.edit({ enforcement });
     expect(world.run(2, "idle").collection?.spec.nodes).toBe(1);
     expect(world.met).toBe(
-      "Unknown Unproven: assumed 1300 calls/s, seen 0, goal 6000 " +
-        "(collection: 8 partitions on 1 data pod; the goal needs 5 of each)",
+      "Unknown Unproven: assumed 1300 calls/s, seen 0, goal 3000 " +
+        "(collection: 8 partitions on 1 data pod; the goal needs 3 of each)",
     );
   });
 });
