@@ -11,9 +11,57 @@ const inRecords = testsOf(`${CORE}/call-format.test.ts`);
 const DEPOSED = inLeases(
   "a Raft leader neither confirms nor commits a lease of a term that it has lost",
 );
+const usedBy = (user: string) =>
+  inLeases(
+    `a key that a Raft leader has found unused commits nothing if ${user} has it, applied or not`,
+  );
 
 /** Mutants of leases, holders and receipts. */
 export const LEASE_MUTANTS: readonly Mutant[] = [
+  {
+    id: "decided-key-ignores-predecessors",
+    breaks: "two pipelined commits with one key both take effect",
+    file: `${SHARDS}/raft/decided-keys.ts`,
+    find: "predecessors.every(({ id }) => id !== keyed.id) && ",
+    replace: "",
+    killers: [usedBy("a predecessor")],
+  },
+  {
+    id: "decided-key-ignores-its-record",
+    breaks: "a commit takes effect under a key that has a result",
+    file: `${CORE}/commits.ts`,
+    find: " || findInvocation(reader, keyed.id, 0) !== undefined",
+    replace: "",
+    killers: [usedBy("a seal")],
+  },
+  {
+    id: "decided-key-ignores-the-unscoped-form",
+    breaks: "a call that was queued under call format 1 also runs as a method",
+    file: `${CORE}/commits.ts`,
+    find: "return findUnscoped(reader, keyed, 0) === undefined;",
+    replace: "return true;",
+    killers: [usedBy("a call under the key alone")],
+  },
+  {
+    id: "decided-key-ignores-later-entries",
+    breaks: "a key that was queued after the leader's look runs twice",
+    file: "workloads/odgm/raft/state.ts",
+    find: "if (value !== undefined) this.setIndexes.set(kindOf(text), this.index);",
+    replace: "",
+    killers: [usedBy("a queued call")],
+  },
+  {
+    id: "decided-key-ignores-unseen-entries",
+    breaks: "a replica trusts a decision across entries that came with a snapshot",
+    file: "workloads/odgm/raft/state.ts",
+    find: "if (index > this.index + 1) this.unseenIndex = index - 1;",
+    replace: "",
+    killers: [
+      testsOf(`${SHARDS}/raft/decided-keys.test.ts`)(
+        "a replica looks for itself if it has not applied every entry since the decision",
+      ),
+    ],
+  },
   {
     id: "lease-outlives-its-term",
     breaks: "a method commits on what it read before another leader's writes",

@@ -243,7 +243,7 @@ export class Invocations {
       return forward(member, { call: identified, collection, owner }, respond);
     }
     const { shard } = owner;
-    const objectJob = { ...job, ...bindToShard(job, { collection, shard, object }) };
+    const objectJob = bindToShard(job, { collection, shard, object });
     const isLeaderRequired = isPrimaryOnly(collection, fn) && shard.lead.kind === "elsewhere";
     if (runsOnAnyReplica(call, fn, collection) && !isLeaderRequired) {
       const refusal = object === undefined ? undefined : collection.refusalAt(shard, object);
@@ -315,7 +315,9 @@ export class Invocations {
         `class ${collection.name} is ${collection.spec.shardType}: ${text}`,
       );
     }
-    const durable = newDurableCall(job, { ...at, invocations }, this.durable);
+    const { object, key } = at;
+    const place = { collection, shard, invocations, object, key };
+    const durable = newDurableCall(job, place, this.durable);
     checkNotErased(shard, at.object, durable.id);
     const isFull = collection.spec.shardType === "Basic" && !this.#host.member.mayGrow;
     // A caller may compensate after this refusal, so a call that has already begun must not get it.
@@ -388,11 +390,12 @@ interface DecodedCall {
 
 /** Returns the call with the local partition that it runs on. */
 function bindToShard(
-  { call, fn }: Pick<PlacedJob, "fn"> & { readonly call: DataCall },
+  job: PlacedJob & { readonly call: DataCall },
   { collection, shard, object }: LocalPartition & { readonly object: string | undefined },
-): Pick<PlacedJob, "at"> & { readonly call: DataCall } {
+): PlacedJob & { readonly call: DataCall } {
   const at = { collection, partition: shard.partition, object };
-  return { call: withFlow({ call, fn }, collection, () => objectForFlow(shard, object ?? "")), at };
+  const call = withFlow(job, collection, () => objectForFlow(shard, object ?? ""));
+  return { ...job, call, at };
 }
 
 /**

@@ -2,7 +2,7 @@ import { MIGRATE_FUNCTION } from "#api/workload/oaas/classes/indexes.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import { eventDepth } from "#workloads/core/grid/events/index.ts";
 import type { InvocationHead, InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
-import { keyOfId } from "#workloads/core/grid/invocations/index.ts";
+import { keyOfId, type KeyedResult } from "#workloads/core/grid/invocations/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { isNested } from "#workloads/core/grid/turns/index.ts";
 import type { Ticket } from "#workloads/platform/functions/index.ts";
@@ -47,6 +47,11 @@ export function commitsOnce(host: DurableHost, call: Pick<LedCall, "fn" | "invoc
   // Calls that share a turn can outlast it, and an output object is written before the commit.
   const isAlone = concurrency === "Exclusive" && outputClass === "";
   return isAlone && !durable && !stateless && isLeased(host, call);
+}
+
+function keyedResultOf(head: Head, result: KeyedResult["result"]): KeyedResult {
+  const { id, fingerprint, slot, fn, object, ttlMs, origin, owner } = head;
+  return { id, fingerprint, slot, fn, object, ttlMs, origin, owner, result };
 }
 
 function silenced(write: ObjectWrite): ObjectWrite {
@@ -212,7 +217,7 @@ export class MethodRun extends Run<LedCall> {
     const named =
       head === undefined || hasFailed ? answer : withInvocationId(answer, keyOfId(head.id));
     const result = isLost ? effectsOutdated() : named;
-    const keyed = head && isDecided ? { ...head, result: toStoredResult(result) } : undefined;
+    const keyed = head && isDecided ? keyedResultOf(head, toStoredResult(result)) : undefined;
     // A runner can fail after it has staged a large write, or the first half of a deletion.
     const staged = isFault(answer) ? [] : stage.staged.effects;
     const writes = call.fn.name === MIGRATE_FUNCTION ? staged.map(silenced) : staged;

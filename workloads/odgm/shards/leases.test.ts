@@ -4,6 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
+import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
@@ -138,6 +139,7 @@ async function raft(hasCallFormat = true, replicas = 3) {
   return {
     bed,
     shard,
+    shards,
     leads,
     hosts,
     isolate: (isCut: boolean) => grid.isolate(shard.view().self, isCut),
@@ -249,6 +251,43 @@ it("a Basic shard starts no alarm whose cancellation awaits its sync", async () 
   await new Promise(setImmediate);
   bed.shard.write(alarm(), OPTIONS, bed.hear);
   expect([...(await bed.outcomes()), ...(await bed.outcomes())]).toEqual(["done", "superseded"]);
+});
+
+describe("a key that a Raft leader has found unused", () => {
+  const id = "k\no";
+  const run = (bed: Bed, command: InvocationCommand): void =>
+    bed.shard.invocations.run({ command, place: "o" }, bed.hear);
+  const work = { onObject: true, request: Uint8Array.of(1) };
+  const finish = (bed: Bed): void => bed.finish(bed.lease(), id, []);
+
+  it.each<[string, (bed: Bed) => void, string]>([
+    ["a predecessor", finish, "known"],
+    ["a seal", (bed) => run(bed, { kind: "seal", id, ...HEAD, result }), "known"],
+    ["a queued call", (bed) => run(bed, { kind: "open", id, ...HEAD, work }), "known"],
+    [
+      "a call under the key alone",
+      (bed) => run(bed, { kind: "open", id: "k", ...HEAD, work }),
+      "superseded",
+    ],
+  ])("commits nothing if %s has it, applied or not", async (_, use, outcome) => {
+    for (const isApplied of [false, true]) {
+      const { bed, shards } = await raft();
+      // The first commit raises the format, and the second is decided.
+      for (const other of ["a\no", "b\no"]) {
+        bed.finish(bed.lease(), other);
+        await bed.outcomes();
+      }
+      use(bed);
+      if (isApplied) await bed.outcomes();
+      // Later entries put the earlier use behind the leader's look.
+      if (isApplied) bed.finish(bed.lease(), undefined);
+      if (isApplied) await bed.outcomes();
+      const version = bed.version;
+      bed.finish(bed.lease(), id);
+      expect((await bed.outcomes()).at(-1)).toBe(outcome);
+      expect(shards.map((shard) => shard.get("o")?.version)).toEqual(Array(3).fill(version));
+    }
+  });
 });
 
 describe("a Raft leader", () => {

@@ -1,10 +1,9 @@
 // The conditions under which a method commits, and the commands that store a result in one step.
 import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
 
-import { findUnscoped } from "./call-ids.ts";
+import { findUnscoped, isScopedId } from "./call-ids.ts";
 import type { InvocationCommand, InvocationOutcome, KeyedResult } from "./commands.ts";
 import { isHeldAgainst } from "./holders.ts";
-import { copyHead } from "./invocation.ts";
 import {
   deleteInvocation,
   findInvocation,
@@ -67,14 +66,36 @@ export function seal(keyed: KeyedResult, writer: RecordWriter, nowMs: number): I
 
 /** Stores the result of a key that is unused. */
 export function putKeyedResult(keyed: KeyedResult, writer: RecordWriter, nowMs: number): void {
-  const { id, ttlMs } = keyed;
-  const abandoned = findOrVacate(writer, id, nowMs);
-  if (abandoned !== undefined) deleteInvocation(writer, id, abandoned);
+  const abandoned = findOrVacate(writer, keyed.id, nowMs);
+  if (abandoned !== undefined) deleteInvocation(writer, keyed.id, abandoned);
+  putNewResult(keyed, writer, nowMs, (abandoned?.attempt ?? 0) + 1);
+}
+
+/** Whether the key has a scoped id, and no record in either form, not even an expired one. */
+export function hasNoRecord(keyed: KeyedResult, reader: RecordReader): boolean {
+  if (!isScopedId(keyed.id) || findInvocation(reader, keyed.id, 0) !== undefined) return false;
+  return findUnscoped(reader, keyed, 0) === undefined;
+}
+
+/** Stores the result of a key that has no record, and reads nothing. */
+export function putNewResult(
+  keyed: KeyedResult,
+  writer: RecordWriter,
+  nowMs: number,
+  attempt = 1,
+): void {
+  const { id, fingerprint, slot, fn, object, ttlMs, origin, owner } = keyed;
   putEnded(writer, id, {
-    ...copyHead(keyed),
+    fingerprint,
+    slot,
+    fn,
+    object,
+    ttlMs,
+    origin,
+    owner,
     state: "ended",
     atMs: nowMs,
-    attempt: (abandoned?.attempt ?? 0) + 1,
+    attempt,
     expiresAtMs: nowMs + ttlMs,
     work: undefined,
     result: limitResultSize(keyed.result),

@@ -2,7 +2,7 @@
 export { runInvocation, withFailure } from "./state-machine.ts";
 export type { CallKey } from "./call-ids.ts";
 export { findByKey, keyOfId, storedIdOf } from "./call-ids.ts";
-export { refusalOfCommit } from "./commits.ts";
+export { hasNoRecord, putNewResult, refusalOfCommit } from "./commits.ts";
 export type { AttemptFailure, CallOrigin, LetterTerms, StoredError } from "./details.ts";
 export type { ErasureCommand } from "./erasure-commands.ts";
 export {
@@ -25,6 +25,7 @@ export { holderOf } from "./holders.ts";
 export {
   INVOCATION_KINDS,
   isDurableQueueKey,
+  isInvocationKey,
   isQueueKey,
   isSuspended,
   kindRange,

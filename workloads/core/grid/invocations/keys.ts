@@ -110,6 +110,11 @@ export function finishedKey(
   );
 }
 
+/** Whether a store key is that of an invocation's own record. */
+export function isInvocationKey(key: Uint8Array): boolean {
+  return key[4] === 0 && key[5] === KIND.invocation;
+}
+
 /** Whether a store key is that of an entry in one of the waiting indexes. */
 export function isQueueKey(key: Uint8Array): boolean {
   return (key[4] === 0 && key[5] === KIND.waiting) || isDurableQueueKey(key);

@@ -162,7 +162,20 @@ export function decodeBatchRequest(bytes: Uint8Array): BatchRequest | undefined 
     else if (fields.number === 1001) request.expectedDigest = fields.bytes();
     else if (fields.number === 1004) (initial ??= []).push(fields.text());
   }
-  return fields.isWhole ? { ...request, sets, deletes, later, initial } : undefined;
+  if (!fields.isWhole) return undefined;
+  const { cls, partition, id, isNumbered, expectedVersion, expectedDigest } = request;
+  return {
+    cls,
+    partition,
+    id,
+    isNumbered,
+    expectedVersion,
+    expectedDigest,
+    sets,
+    deletes,
+    later,
+    initial,
+  };
 }
 
 /** The conditions of an oaas.ConditionalBatchRequest, whose other fields are those of a batch. */
@@ -240,7 +253,13 @@ export function decodeListObjectsRequest(bytes: Uint8Array): ListRequest | undef
 /** Decodes an oprc.InvocationRequest or an oprc.ObjectInvocationRequest. */
 export function decodeInvokeRequest(bytes: Uint8Array): InvokeRequest | undefined {
   const fields = new WireReader(bytes);
-  const request = { ...emptyRequest(), fn: "" };
+  const request: Draft<InvokeRequest> = {
+    cls: "",
+    partition: 0,
+    id: undefined,
+    isNumbered: undefined,
+    fn: "",
+  };
   while (fields.next()) {
     if (fields.number === 1) request.partition = fields.varint;
     else if (fields.number === 3) request.cls = fields.text();

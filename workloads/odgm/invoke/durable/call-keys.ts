@@ -77,7 +77,10 @@ export function callKeysOf(
   if (firstId !== undefined && known(firstId) === own.fingerprint && known(own.id) === undefined) {
     return { ...own, id: firstId };
   }
-  if (derived === undefined) return { ...own, keyTerms: { hasCanonicalKeys: first === undefined } };
+  if (derived === undefined) {
+    const keyTerms = { hasCanonicalKeys: first === undefined };
+    return { id: own.id, fingerprint: own.fingerprint, keyTerms };
+  }
   // A call on the class lives in the slot of its idempotency key.
   if (object === "" && derived.key !== "") return own;
   const seed = derived.isSeeded ? seedOf([at.cls, object, at.fn, derived.key || key]) : undefined;

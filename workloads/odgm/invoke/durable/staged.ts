@@ -61,7 +61,7 @@ export class StagedCall implements ObjectView {
   #baseVersion: number | undefined;
   /** True while the only writes have failed because another writer has changed the object. */
   isOutdated = false;
-  /** The writes to commit, in order and without their preconditions. `#write` appends to it. */
+  /** The writes to commit, in order. Only the first has a precondition. `#write` appends to it. */
   readonly #effects: ObjectWrite[] = [];
   /** The outcomes of the writes that carried a request identity, for replay to their retries. */
   #outcomes: Map<string, { fingerprint: string; outcome: WriteOutcome }> | undefined;
@@ -132,9 +132,10 @@ export class StagedCall implements ObjectView {
    * version on which it was staged. The others are always unconditional.
    */
   get effects(): readonly ObjectWrite[] {
-    const [first, ...rest] = this.#effects;
-    if (first === undefined || !this.#isConditional) return this.#effects;
-    return [{ ...first, expectedVersion: this.#baseVersion ?? 0 }, ...rest];
+    const [first] = this.#effects;
+    const expectedVersion = this.#isConditional ? (this.#baseVersion ?? 0) : undefined;
+    if (first === undefined || first.expectedVersion === expectedVersion) return this.#effects;
+    return this.#effects.with(0, { ...first, expectedVersion });
   }
 
   #write(write: ObjectWrite, view: boolean): WriteOutcome {
@@ -155,8 +156,7 @@ export class StagedCall implements ObjectView {
     if (plan.kind !== "planned") return plan;
     if (plan.grows && this.#limits.mayGrow?.() === false) return { kind: "growth-refused" };
     this.#baseVersion ??= write.expectedVersion ?? readVersion(this.#source, write.id);
-    const { expectedVersion, expectedDigest: _, ...plain } = write;
-    this.#isConditional ||= expectedVersion !== undefined || dependsOnCurrentState(write);
+    this.#isConditional ||= write.expectedVersion !== undefined || dependsOnCurrentState(write);
     // A deletion ends the workflows of its object, even if that does not exist.
     const affectsCalls = write.kind === "delete" || write.terms?.later !== undefined;
     if (plan.changes.length > 0 || affectsCalls) {
@@ -165,7 +165,7 @@ export class StagedCall implements ObjectView {
         this.#layer = undefined;
       }
       this.#unapplied = plan.changes;
-      this.#effects.push(withoutConditions(plain));
+      this.#effects.push(withoutConditions(write, this.#effects.length === 0));
       this.#bytes += bytes;
     }
     const object = view ? readMerged(this.#source, write.id) : undefined;
@@ -182,7 +182,10 @@ function dependsOnCurrentState(write: ObjectWrite): boolean {
  * Removes the preconditions that were checked when the write was staged. At commit, a single check
  * of the object's version replaces them.
  */
-function withoutConditions(write: ObjectWrite): ObjectWrite {
+function withoutConditions(given: ObjectWrite, isFirst: boolean): ObjectWrite {
+  // The write of nearly every method needs no copy.
+  if (isFirst && given.expectedDigest === undefined && !dependsOnCurrentState(given)) return given;
+  const { expectedVersion: _version, expectedDigest: _digest, ...write } = given;
   if (write.kind === "delete") return write;
   const { refuseCrdtMerge: _, terms, ...plain } = write;
   if (terms === undefined) return plain;

@@ -16,6 +16,7 @@ it("hides a deleted entry while earlier commits that delete and set it are appli
     const write = { kind: "mutate" as const, id: "o", create: true, expectedVersion, ...change };
     return proposed.add([write], { term: 1, sequence: expectedVersion + 1 });
   });
+  expect(proposed.prepare()).toBe(true);
   const reader = objectReader(proposed.state);
   const seen = commits.map((commit) => {
     for (const [key, value] of commit.records) applied.set(key, value);

@@ -16,6 +16,8 @@ const PROPOSED_MAX = 256;
 export interface ProposedCommit {
   /** The object's token if the commit succeeds. */
   readonly token: ExclusiveToken;
+  /** The id of the call whose result it stores, if any. */
+  readonly id: string | undefined;
   /** Whether the commit has succeeded. Undefined until `settle` reports the outcome. */
   hasSucceeded: boolean | undefined;
   /** Called when the outcome is known. */
@@ -31,21 +33,34 @@ export class ProposedObject {
   readonly state: RecordLayer;
   /** The commits without an outcome, oldest first. */
   readonly commits: ProposedCommit[] = [];
-  /** Set when a commit has failed or has an effect that is not predicted; never reset. */
+  /** Set when a commit has failed or has an effect that is not predicted. It then stays set. */
   isUncertain = false;
+  /** The writes of the last commit, until it is predicted or settled. Most have no successor. */
+  #unpredicted: readonly ObjectWrite[] | undefined;
 
   constructor(applied: RecordReader) {
     this.state = new RecordLayer(applied);
   }
 
-  /** Whether another run may begin on `state`. */
-  get isUsable(): boolean {
+  /** Brings `state` up to date, and says whether another run may begin on it. May throw. */
+  prepare(): boolean {
+    this.#predictLast();
     return !this.isUncertain && this.commits.length < PROPOSED_MAX;
   }
 
   /** Adds a commit that is about to be proposed. */
-  add(writes: readonly ObjectWrite[], token: ExclusiveToken): ProposedCommit {
-    const commit: ProposedCommit = { token, hasSucceeded: undefined, waiters: [], records: [] };
+  add(writes: readonly ObjectWrite[], token: ExclusiveToken, id?: string): ProposedCommit {
+    this.#predictLast();
+    const commit: ProposedCommit = { token, id, hasSucceeded: undefined, waiters: [], records: [] };
+    this.commits.push(commit);
+    this.#unpredicted = writes;
+    return commit;
+  }
+
+  #predictLast(): void {
+    const [writes, commit] = [this.#unpredicted, this.commits.at(-1)];
+    this.#unpredicted = undefined;
+    if (writes === undefined || commit === undefined || this.isUncertain) return;
     const { state } = this;
     const writer: RecordWriter = {
       number: state.number,
@@ -56,19 +71,21 @@ export class ProposedObject {
         commit.records.push([key, value]);
       },
     };
-    if (writes.length > 0 && writes[0]?.expectedVersion === undefined) this.isUncertain = true;
+    // This stays so unless every write is predicted.
+    this.isUncertain = true;
+    if (writes.length > 0 && writes[0]?.expectedVersion === undefined) return;
     for (const write of writes) {
-      const changes = this.isUncertain ? undefined : predict(state, write);
-      if (changes === undefined) this.isUncertain = true;
-      for (const change of changes ?? []) keepChange(change, writer);
+      const changes = predict(state, write);
+      if (changes === undefined) return;
+      for (const change of changes) keepChange(change, writer);
     }
-    this.commits.push(commit);
-    return commit;
+    this.isUncertain = false;
   }
 
   /** Notes the outcome of a commit. The caller then calls its waiters. */
   settle(commit: ProposedCommit, hasSucceeded: boolean): void {
     commit.hasSucceeded = hasSucceeded;
+    if (commit === this.commits.at(-1)) this.#unpredicted = undefined;
     this.commits.splice(this.commits.indexOf(commit), 1);
     if (!hasSucceeded) this.isUncertain = true;
     else for (const [key] of commit.records) this.state.settled(key);

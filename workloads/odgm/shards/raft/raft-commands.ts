@@ -52,6 +52,11 @@ export interface LeaseFence {
   readonly term: number;
   /** The object's token after the predecessors. Each commit under a lease advances it. */
   readonly after: ExclusiveToken;
+  /**
+   * The leader has found no record of the commit's key while it was at this log index, and no
+   * predecessor has that key. A replica may rely on this, or look for itself: see decided-keys.ts.
+   */
+  readonly unusedAt?: number | undefined;
 }
 
 /** An invocation command as it is logged. */
@@ -228,6 +233,8 @@ const OUTCOMES = [
 const HAS_EFFECTS = 1;
 const HAS_OUTBOX = 2;
 const HAS_FENCE = 4;
+/** The sequence that no token has. */
+const NO_TOKEN = 0;
 
 const MUTATES = 1;
 const HAS_VERSION = 2;
@@ -321,7 +328,7 @@ function readCommand(reader: ByteReader, kind: (typeof COMMANDS)[number]): Parti
       return { kind, command };
     }
     case "invocation":
-      return { kind, ...decodeAsk(reader) };
+      return decodeAsk(reader);
   }
 }
 
@@ -343,7 +350,9 @@ function encodeAsk(writer: ByteWriter, ask: LoggedProposal): void {
   for (const one of outbox) writer.bytes(encodeOutboxCommand(one));
   if (effects === undefined) return;
   const { writes, token, depth } = effects;
-  encodeToken(writer, token);
+  // No release reads the token of a fenced command, so its place can carry `unusedAt`.
+  const { unusedAt } = fence ?? {};
+  encodeToken(writer, unusedAt === undefined ? token : { term: unusedAt, sequence: NO_TOKEN });
   writer.varint(depth);
   writer.varint(writes.length);
   for (const write of writes) {
@@ -357,12 +366,13 @@ function encodeAsk(writer: ByteWriter, ask: LoggedProposal): void {
   encodeToken(writer, fence.after);
 }
 
-function decodeAsk(reader: ByteReader): LoggedProposal {
+function decodeAsk(reader: ByteReader): PartitionCommand {
+  const kind = "invocation";
   const command = decodeInvocationCommand(reader.bytes(reader.remaining));
   const place = readText(reader);
   const flags = reader.byte();
-  const outbox = (flags & HAS_OUTBOX) > 0 ? { outbox: readOutbox(reader) } : {};
-  if ((flags & HAS_EFFECTS) === 0) return { command, place, ...outbox };
+  const outbox = (flags & HAS_OUTBOX) > 0 ? readOutbox(reader) : undefined;
+  if ((flags & HAS_EFFECTS) === 0) return { kind, command, place, outbox };
   const token = readToken(reader);
   const depth = reader.varint();
   const writes: ObjectWrite[] = [];
@@ -370,9 +380,13 @@ function decodeAsk(reader: ByteReader): LoggedProposal {
     const terms = reader.bool() ? readTerms(reader) : undefined;
     writes.push(decodeWrite(reader, terms).write);
   }
-  const fence =
-    (flags & HAS_FENCE) > 0 ? { term: reader.varint(), after: readToken(reader) } : undefined;
-  return { command, place, effects: { writes, token, depth }, fence, ...outbox };
+  const fence = (flags & HAS_FENCE) > 0 ? readFence(reader, token) : undefined;
+  return { kind, command, place, effects: { writes, token, depth }, fence, outbox };
+}
+
+function readFence(reader: ByteReader, token: ExclusiveToken): LeaseFence {
+  const unusedAt = token.sequence === NO_TOKEN ? token.term : undefined;
+  return { term: reader.varint(), after: readToken(reader), unusedAt };
 }
 
 function readOutbox(reader: ByteReader): readonly OutboxCommand[] {

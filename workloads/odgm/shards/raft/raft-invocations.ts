@@ -16,6 +16,7 @@ import type {
 import { storageFull, tokenStale } from "../invocations.ts";
 import { mayGrow } from "../objects.ts";
 import { damageReportingReader } from "./damage-reports.ts";
+import { isKeyUnused } from "./decided-keys.ts";
 import type { LeaseFence } from "./raft-commands.ts";
 import {
   CALL_FORMAT_LEVEL,
@@ -124,14 +125,19 @@ export class RaftInvocations implements ShardInvocations {
       lease.confirm((failure) => done(failure ?? { kind: "done" }));
       return;
     }
+    const keyed = command.kind === "finish" ? command.keyed : undefined;
     let settle: (hasSucceeded: boolean) => void;
+    let unusedAt: number | undefined;
     try {
-      settle = this.leases.propose(lease, writes);
+      const isUnused = keyed && isKeyUnused(keyed, this.reader, this.leases.commitsOf(place));
+      if (isUnused === true) unusedAt = this.#host.group.appliedIndex;
+      settle = this.leases.propose(lease, writes, keyed?.id);
     } catch (cause: unknown) {
       done(toFailure(cause));
       return;
     }
-    this.#propose(ask, lease.fence, settling(settle, done));
+    const { term, after } = lease.fence;
+    this.#propose(ask, { term, after, unusedAt }, settling(settle, done));
   }
 
   #propose(ask: InvocationProposal, fence: LeaseFence | undefined, done: Done): void {

@@ -84,9 +84,11 @@ export class RaftLeases {
     } else if (this.#purge?.batch.tokens.includes(object) === true) {
       // Wait for the purge, or the fence would name a token record that is about to be removed.
       this.#purge.waiters.push(() => this.take(object, done));
-    } else if (proposed?.isUsable === false) {
-      proposed.commits[0]?.waiters.push(() => this.take(object, done));
-    } else done(refusalAt(this.#host, object) ?? this.#issue(object, this.#term, proposed));
+    } else {
+      const lease = this.#issue(object, this.#term, proposed);
+      if (lease !== undefined) done(lease);
+      else proposed?.commits[0]?.waiters.push(() => this.take(object, done));
+    }
   }
 
   /** Whether a run has leased the object, which makes its logged tokens stale. */
@@ -135,16 +137,25 @@ export class RaftLeases {
     return isSame && lease.predecessor?.hasSucceeded !== false ? lease : undefined;
   }
 
+  /** The commits of the object that have no outcome yet. */
+  commitsOf(object: string): readonly ProposedCommit[] {
+    return this.#proposed.get(object)?.commits ?? [];
+  }
+
   /**
    * Uses up a lease for a commit, whose writes the next lease sees. The returned function must be
-   * called with the outcome.
+   * called with the outcome. `id` is that of a keyed call.
    */
-  propose(lease: RaftLease, writes: readonly ObjectWrite[]): (hasSucceeded: boolean) => void {
+  propose(
+    lease: RaftLease,
+    writes: readonly ObjectWrite[],
+    id?: string,
+  ): (hasSucceeded: boolean) => void {
     const { machine, reader } = this.#host;
     const { object, fence } = lease;
     const proposed = this.#proposed.get(object) ?? new ProposedObject(reader);
     if (this.#dependsOnPurge(writes)) proposed.isUncertain = true;
-    const commit = proposed.add(writes, machine.tokenAfter(fence.after, fence.term));
+    const commit = proposed.add(writes, machine.tokenAfter(fence.after, fence.term), id);
     lease.release();
     return this.#track(object, proposed, commit);
   }
@@ -178,15 +189,19 @@ export class RaftLeases {
     };
   }
 
+  /** Returns undefined if the lease must wait for the proposed commits. */
   #issue(
     object: string,
     term: number,
     proposed: ProposedObject | undefined,
-  ): RaftLease | GrpcFailure {
+  ): RaftLease | GrpcFailure | undefined {
     const { reader } = this.#host;
     const predecessor = proposed?.commits.at(-1);
-    this.#sequence += 1;
     try {
+      if (proposed?.prepare() === false) return undefined;
+      const refusal = refusalAt(this.#host, object);
+      if (refusal !== undefined) return refusal;
+      this.#sequence += 1;
       const lease = new RaftLease(this.#host, this.#leases, {
         object,
         predecessor,

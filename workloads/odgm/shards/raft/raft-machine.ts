@@ -14,12 +14,15 @@ import { isWaitingEvent } from "#workloads/core/grid/events/index.ts";
 import { Indexes } from "#workloads/core/grid/indexes/index.ts";
 import {
   deleteMovedInvocation,
+  isInvocationKey,
   isMarkerKey,
   isQueueKey,
+  putNewResult,
   queueLater,
   refusalOfCommit,
   runInvocation,
   wakeWorkflows,
+  type InvocationCommand,
 } from "#workloads/core/grid/invocations/index.ts";
 import type { MoveCommand, RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import { changesPlaces, SlotMoves } from "#workloads/core/grid/moves/index.ts";
@@ -36,7 +39,13 @@ import {
 } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
-import type { GroupCommand, GroupMachine, GroupReader, GroupWriter } from "../../raft/group.ts";
+import type {
+  GroupCommand,
+  GroupMachine,
+  GroupReader,
+  GroupWriter,
+  Inserts,
+} from "../../raft/group.ts";
 import { applyErasure, hasMarkers, isErased, refusalByErasure, writesOf } from "../erasure.ts";
 import { dueObjects, timedSource } from "../expiry.ts";
 import { enteredBy, runAcrossSlots, versionsAt } from "../invocations.ts";
@@ -45,6 +54,7 @@ import { isMoving, type PurgeBatch } from "../purge.ts";
 import { editedRowsOf, RowEdits } from "../row-edits.ts";
 import { SWEPT_CALLS, type SlotWatcher } from "../slots.ts";
 import type { ChangeFeed } from "./change-feed.ts";
+import { decidedResultOf } from "./decided-keys.ts";
 import type {
   LoggedProposal,
   PartitionCommand,
@@ -85,6 +95,9 @@ interface WriteMoment extends Pick<GroupCommand, "index" | "timeMs"> {
   readonly depth: number;
 }
 
+/** The writers of a state. `inserting` is for the record of a call that has none. */
+type Writers = Readonly<Record<"state" | "plain" | "inserting", GroupWriter>>;
+
 /** The state machine of one partition on one replica. */
 export class RaftMachine implements GroupMachine {
   /** Tracks which slots this partition serves. */
@@ -112,8 +125,8 @@ export class RaftMachine implements GroupMachine {
   /** The next entry's commands, by position. `removedBy` decodes them, and `apply` takes them. */
   private readonly decoded: ({ data: Uint8Array; asked: PartitionCommand } | undefined)[] = [];
   private state: GroupWriter | undefined;
-  /** The latest result of `recordWriter`, which a command needs several times. */
-  private records: { readonly state: GroupWriter; readonly writer: GroupWriter } | undefined;
+  /** The latest result of `writersOf`, which a command needs several times. */
+  private writers: Writers | undefined;
   private count = 0;
   private timeMs = 0;
 
@@ -417,7 +430,8 @@ export class RaftMachine implements GroupMachine {
     if (away !== undefined) return away;
     const closed = this.mayHaveMarkers ? refusalByErasure(asked, state) : undefined;
     if (closed !== undefined) return { kind: closed };
-    const refused = refusalOfCommit(command, enteredBy(asked), state, timeMs);
+    const checked = decidedResultOf(asked, state) ? withoutResult(command) : command;
+    const refused = refusalOfCommit(checked, enteredBy(asked), state, timeMs);
     if (refused !== undefined) return { kind: "invocation", outcome: refused };
     if (this.isFencedOff(asked, term, state)) return { kind: "token-stale" };
     const at = { index, timeMs, depth: effects?.depth ?? 0 };
@@ -429,7 +443,11 @@ export class RaftMachine implements GroupMachine {
     if (fence !== undefined) this.issue(term, place, state, fence.after);
     for (const one of outbox) this.events.run(one, at, this.recordWriter(state));
     const versionOf = (id: string): number => versionsAt(objectReader(state), this.timeMs)(id);
-    const outcome = runInvocation(command, this.recordWriter(state), timeMs, versionOf);
+    // The writes may have queued a call under any name.
+    const decided = decidedResultOf(asked, state);
+    const rest = decided ? checked : command;
+    const outcome = runInvocation(rest, this.recordWriter(state), timeMs, versionOf);
+    if (decided !== undefined) putNewResult(decided, this.writersOf(state).inserting, timeMs);
     if (command.kind === "scrub") this.scrubbedIndex = index;
     const erasure = applyErasure(asked, this.recordWriter(state), timeMs);
     this.mayHaveMarkers ||= erasure !== undefined;
@@ -481,11 +499,16 @@ export class RaftMachine implements GroupMachine {
 
   /** A writer for records that move with their slot. */
   private recordWriter(state: GroupWriter): GroupWriter {
-    if (this.records?.state !== state) this.records = { state, writer: this.newWriter(state) };
-    return this.records.writer;
+    return this.writersOf(state).plain;
   }
 
-  private newWriter(state: GroupWriter): GroupWriter {
+  private writersOf(state: GroupWriter): Writers {
+    if (this.writers?.state === state) return this.writers;
+    const inserting = this.newWriter(state, state.inserts);
+    return (this.writers = { state, plain: this.newWriter(state), inserting });
+  }
+
+  private newWriter(state: GroupWriter, inserts?: Inserts): GroupWriter {
     return {
       number: state.number,
       get: (key) => state.get(key),
@@ -493,7 +516,8 @@ export class RaftMachine implements GroupMachine {
       keysIn: (range) => keysIn(state, range),
       set: (key, value) => {
         this.watcher?.recordWritten(key, value, state);
-        state.set(key, value);
+        if (inserts && value && isInvocationKey(key)) inserts.insert(key, value);
+        else state.set(key, value);
         if (value !== undefined && isQueueKey(key)) this.onQueued?.(key);
       },
     };
@@ -530,6 +554,10 @@ export class RaftMachine implements GroupMachine {
     state.set(whole, value);
     this.watcher?.recordWritten(whole, value, state);
   }
+}
+
+function withoutResult(command: InvocationCommand): InvocationCommand {
+  return command.kind === "finish" ? { kind: "finish", admittedBy: command.admittedBy } : command;
 }
 
 /** Whether objects can expire from this command on. */
