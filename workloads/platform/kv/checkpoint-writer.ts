@@ -134,14 +134,16 @@ export class CheckpointWriter {
     const writes: SealedWrite[] = [];
     let bytes = 0;
     let count = 0;
+    const add = (write: SealedWrite | undefined): void => {
+      if (write === undefined) return;
+      writes.push(write);
+      bytes += write.key.byteLength + (write.sealed?.byteLength ?? 0);
+    };
     const pins = [...this.preserved];
     for (const change of page) {
       if (bytes > putBytesMax || writes.length >= putsMax) break;
-      const previous = pins.flatMap((pin) => pin.preserve(change.text) ?? []);
-      for (const write of [...previous, change]) {
-        writes.push(write);
-        bytes += write.key.byteLength + (write.sealed?.byteLength ?? 0);
-      }
+      for (const pin of pins) add(pin.preserve(change.text));
+      add(change);
       count += 1;
     }
     const last = page[count - 1]?.text ?? "";

@@ -25,7 +25,7 @@ import { needsPadding, padFreeTree } from "./free-tree-padding.ts";
 /** A file of sealed values. */
 export class LmdbFile implements Checkpoint {
   readonly #path: string;
-  readonly #db: RootDatabase<Buffer, Buffer>;
+  readonly #db: RootDatabase<Uint8Array, Uint8Array>;
   readonly #nowMs: () => number;
   #broken = false;
   /** Set by `#padIfNeeded`; never reset. */
@@ -44,7 +44,7 @@ export class LmdbFile implements Checkpoint {
     this.#path = path;
     this.#nowMs = nowMs;
     try {
-      this.#db = open<Buffer, Buffer>({
+      this.#db = open<Uint8Array, Uint8Array>({
         path,
         noSubdir: true,
         encoding: "binary",
@@ -60,7 +60,7 @@ export class LmdbFile implements Checkpoint {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    return this.#db.getBinary(bufferOf(key));
+    return this.#db.getBinary(key);
   }
 
   page(
@@ -99,13 +99,11 @@ export class LmdbFile implements Checkpoint {
     try {
       if (this.#runningCommits === 1) this.#padIfNeeded();
       await this.#db.batch(() => {
+        let ignored: Promise<unknown> | undefined;
         for (const { key, sealed } of writes) {
           // A failure also rejects the batch, which is awaited, so these promises can be ignored.
-          const done =
-            sealed === undefined
-              ? this.#db.remove(bufferOf(key))
-              : this.#db.put(bufferOf(key), bufferOf(sealed));
-          done.catch(() => undefined);
+          const done = sealed === undefined ? this.#db.remove(key) : this.#db.put(key, sealed);
+          if (done !== ignored) (ignored = done).catch(() => undefined);
           this.#passedBytes += key.byteLength + (sealed?.byteLength ?? 0);
         }
       });

@@ -26,7 +26,7 @@ import {
 } from "#workloads/core/grid/invocations/index.ts";
 import type { MoveCommand, RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import { changesPlaces, SlotMoves } from "#workloads/core/grid/moves/index.ts";
-import type { RequestOutcome, SessionSettings } from "#workloads/core/grid/raft/index.ts";
+import type { SessionSettings } from "#workloads/core/grid/raft/index.ts";
 import { DEFAULT_SESSION_SETTINGS, SessionTable } from "#workloads/core/grid/raft/index.ts";
 import { closedIn, runReplace } from "#workloads/core/grid/replace/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
@@ -61,13 +61,7 @@ import type {
   PartitionOutcome,
   WriteCommand,
 } from "./raft-commands.ts";
-import {
-  decodeCommand,
-  decodeOutcome,
-  encodeOutcome,
-  isMutationCommand,
-  termsOf,
-} from "./raft-commands.ts";
+import { decodeCommand, encodeOutcome, isMutationCommand, termsOf } from "./raft-commands.ts";
 import { MachineEvents, unwrapCommand } from "./raft-events.ts";
 import {
   answerKey,
@@ -85,6 +79,7 @@ import {
   tokenKey,
 } from "./raft-records.ts";
 import { rangesRemovedBy } from "./raft-removals.ts";
+import { outcomeOf } from "./request-outcomes.ts";
 import { StoredKeys } from "./stored-keys.ts";
 
 const DONE = new Uint8Array(0);
@@ -570,27 +565,6 @@ function isTimed(asked: PartitionCommand): boolean {
 function hasEnds(write: ObjectWrite): boolean {
   const terms = termsOf(write);
   return terms?.ttlMs !== undefined || terms?.entryTtls !== undefined;
-}
-
-function outcomeOf(outcome: RequestOutcome): PartitionOutcome {
-  switch (outcome.kind) {
-    case "executed":
-      return decodeOutcome(outcome.result);
-    case "repeated": {
-      const then = decodeOutcome(outcome.result);
-      return then.kind === "done" ? { ...then, repeated: true } : then;
-    }
-    case "expired":
-      return { kind: "session-expired" };
-    case "settled":
-      return { kind: "request-settled" };
-    case "mismatch":
-      return { kind: "key-reused" };
-    case "full":
-      return { kind: "window-full" };
-    default:
-      return assertNever(outcome);
-  }
 }
 
 function newestToken(id: string, state: GroupReader): ExclusiveToken | undefined {
