@@ -11,6 +11,7 @@ const inRecords = testsOf(`${CORE}/call-format.test.ts`);
 const DEPOSED = inLeases(
   "a Raft leader neither confirms nor commits a lease of a term that it has lost",
 );
+const inDecisions = testsOf(`${SHARDS}/raft/decided-keys.test.ts`);
 const usedBy = (user: string) =>
   inLeases(
     `a key that a Raft leader has found unused commits nothing if ${user} has it, applied or not`,
@@ -19,18 +20,18 @@ const usedBy = (user: string) =>
 /** Mutants of leases, holders and receipts. */
 export const LEASE_MUTANTS: readonly Mutant[] = [
   {
-    id: "decided-key-ignores-predecessors",
-    breaks: "two pipelined commits with one key both take effect",
+    id: "decided-key-ignores-later-entries",
+    breaks: "a key that was used after the leader's look runs twice",
     file: `${SHARDS}/raft/decided-keys.ts`,
-    find: "predecessors.every(({ id }) => id !== keyed.id) && ",
-    replace: "",
+    find: "hasNoRecord(command.keyed, recent) ? command.keyed : undefined",
+    replace: "command.keyed",
     killers: [usedBy("a predecessor")],
   },
   {
     id: "decided-key-ignores-its-record",
     breaks: "a commit takes effect under a key that has a result",
     file: `${CORE}/commits.ts`,
-    find: " || findInvocation(reader, keyed.id, 0) !== undefined",
+    find: "isFree(id) && ",
     replace: "",
     killers: [usedBy("a seal")],
   },
@@ -38,29 +39,33 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     id: "decided-key-ignores-the-unscoped-form",
     breaks: "a call that was queued under call format 1 also runs as a method",
     file: `${CORE}/commits.ts`,
-    find: "return findUnscoped(reader, keyed, 0) === undefined;",
-    replace: "return true;",
+    find: " && isFree(keyOfId(id))",
+    replace: "",
     killers: [usedBy("a call under the key alone")],
   },
   {
-    id: "decided-key-ignores-later-entries",
-    breaks: "a key that was queued after the leader's look runs twice",
-    file: "workloads/odgm/raft/state.ts",
-    find: "if (value !== undefined) this.setIndexes.set(kindOf(text), this.index);",
-    replace: "",
-    killers: [usedBy("a queued call")],
+    id: "decided-key-without-a-look",
+    breaks: "the leader calls a key unused whose record is on disk",
+    file: `${SHARDS}/raft/raft-invocations.ts`,
+    find: "keyed && hasNoRecord(keyed, this.reader)",
+    replace: "keyed",
+    killers: [usedBy("a seal")],
   },
   {
-    id: "decided-key-ignores-unseen-entries",
-    breaks: "a replica trusts a decision across entries that came with a snapshot",
+    id: "decided-key-ignores-written-changes",
+    breaks: "a replica misses a use of the key that has left its memory since the leader's look",
     file: "workloads/odgm/raft/state.ts",
-    find: "if (index > this.index + 1) this.unseenIndex = index - 1;",
+    find: "index > this.durableIndex",
+    replace: "index >= this.durableIndex",
+    killers: [inDecisions("a replica looks on disk if the entry of the leader's look is there")],
+  },
+  {
+    id: "decided-key-ignores-its-own-sends",
+    breaks: "a result replaces a queued call, and leaves that call's index entry behind",
+    file: `${SHARDS}/raft/raft-machine.ts`,
+    find: "if (storesOtherCalls(asked)) decided &&= decidedResultOf(asked, state);",
     replace: "",
-    killers: [
-      testsOf(`${SHARDS}/raft/decided-keys.test.ts`)(
-        "a replica looks for itself if it has not applied every entry since the decision",
-      ),
-    ],
+    killers: [inDecisions("a commit that queues a call under its own id ends like any other")],
   },
   {
     id: "lease-outlives-its-term",

@@ -49,17 +49,17 @@ export interface GroupWriter extends GroupReader, RangeShortcuts {
   /** Sets a key, or deletes it if `value` is undefined. The bytes must not change afterwards. */
   set(key: Uint8Array, value: Uint8Array | undefined): void;
   /** A replica's state has this, but a view of that state need not. */
-  readonly inserts?: Inserts | undefined;
+  readonly recent?: RecentChanges | undefined;
 }
 
-/** Lets a machine store a new record without looking for an old one, which may be on disk. */
-export interface Inserts {
-  /**
-   * Whether this replica knows that no entry from `index` on has given a record of this kind a
-   * value, other than by `insert`. Replicas can differ in this, so no state may depend on it.
-   */
-  isQuietSince(kind: number, index: LogIndex): boolean;
-  /** Like `set`, for a key that certainly has no value. */
+/**
+ * The changes that a replica still has in memory. `get` sees only those, and so never reads the
+ * disk. Replicas differ in what they have there, so no state may depend on it.
+ */
+export interface RecentChanges extends Pick<GroupReader, "number" | "get"> {
+  /** Whether they include all changes of this entry and the later ones. */
+  reachBackTo(index: LogIndex): boolean;
+  /** Like {@link GroupWriter.set}, for a key that certainly has no value. */
   insert(key: Uint8Array, value: Uint8Array): void;
 }
 

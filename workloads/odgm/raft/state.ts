@@ -10,7 +10,7 @@ import {
   textBytes,
 } from "#workloads/core/grid/store/index.ts";
 
-import type { GroupWriter, Inserts } from "./group.ts";
+import type { GroupWriter, RecentChanges } from "./group.ts";
 import { copyOf, keyText } from "./keys.ts";
 import type { GroupCommitMember, GroupCommitter } from "./ports.ts";
 import { Removal, stepBudget } from "./removal.ts";
@@ -85,9 +85,9 @@ export interface StateOptions {
  * The state can be rebuilt from the log, which is only compacted behind it. So it is written
  * behind: a commit takes the net changes of many entries, and is not synced.
  */
-export class GroupState implements GroupWriter, GroupCommitMember, Inserts {
+export class GroupState implements GroupWriter, GroupCommitMember {
   readonly number: number;
-  readonly inserts: Inserts = this;
+  readonly recent: RecentChanges;
   private readonly options: StateOptions;
   /** The changes since the last `flush`, and their size. */
   private unwritten = new StateChanges();
@@ -121,10 +121,6 @@ export class GroupState implements GroupWriter, GroupCommitMember, Inserts {
   /** Ranges that the current entry may clear. `set` keeps them current; `endTurn` drops them. */
   private removals: readonly Removal[] = NO_REMOVALS;
   private index: LogIndex;
-  /** The last entry that was not applied to this object. Set by the constructor and `begin`. */
-  private unseenIndex: LogIndex;
-  /** By kind, the last entry in which `set` gave a record a value. */
-  private readonly setIndexes = new Map<number, LogIndex>();
   private unsealed = 0;
   /** The last index whose changes are in the store, and reach the disk before any new write. */
   durableIndex: LogIndex;
@@ -135,8 +131,17 @@ export class GroupState implements GroupWriter, GroupCommitMember, Inserts {
     this.options = options;
     this.number = options.number;
     const record = this.record();
-    this.index = this.durableIndex = this.unseenIndex = record.applied;
+    this.index = this.durableIndex = record.applied;
     this.sum = new StateDigest(options.hasher, record);
+    this.recent = {
+      number: this.number,
+      get: (key) => {
+        const change = this.changeOf(keyText(key));
+        return change?.value === undefined ? undefined : change;
+      },
+      reachBackTo: (index) => index > this.durableIndex,
+      insert: (key, value) => this.replace(keyText(key), key, undefined, value, this.index),
+    };
   }
 
   get bytes(): number {
@@ -264,7 +269,6 @@ export class GroupState implements GroupWriter, GroupCommitMember, Inserts {
   /** Begins to apply the entry at `index`. */
   begin(index: LogIndex): void {
     assert(index > this.index, `entry ${index} was applied before`);
-    if (index > this.index + 1) this.unseenIndex = index - 1;
     this.index = index;
     this.unsealed += 1;
     this.readRoom = ENTRY_READ_BYTES;
@@ -305,22 +309,18 @@ export class GroupState implements GroupWriter, GroupCommitMember, Inserts {
   set(key: Uint8Array, value: Uint8Array | undefined, index: LogIndex = this.index): void {
     const text = keyText(key);
     const old = this.reads?.has(text) === true ? this.reads.get(text) : this.newest(text, key);
+    this.replace(text, key, old, value, index);
+  }
+
+  private replace(
+    text: string,
+    key: Uint8Array,
+    old: Found | undefined,
+    value: Uint8Array | undefined,
+    index: LogIndex,
+  ): void {
     if (old !== undefined) this.sum.remove(key, old.value, old.hash);
     for (const removal of this.removals) removal.noteWrite(key, old?.value, value);
-    if (value !== undefined) this.setIndexes.set(kindOf(text), this.index);
-    this.put(text, key, value, index);
-  }
-
-  isQuietSince(kind: number, index: LogIndex): boolean {
-    return index > Math.max(this.unseenIndex, this.setIndexes.get(kind) ?? 0);
-  }
-
-  insert(key: Uint8Array, value: Uint8Array): void {
-    for (const removal of this.removals) removal.noteWrite(key, undefined, value);
-    this.put(keyText(key), key, value, this.index);
-  }
-
-  private put(text: string, key: Uint8Array, value: Uint8Array | undefined, index: LogIndex): void {
     const { emptyRange: range } = this;
     if (range && text >= range.start && text < range.end) this.emptyRange = undefined;
     this.keep(text, value ? { value, index, hash: this.sum.add(key, value) } : { value, index });

@@ -1,9 +1,11 @@
 // The conditions under which a method commits, and the commands that store a result in one step.
 import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
+import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 
-import { findUnscoped, isScopedId } from "./call-ids.ts";
+import { findUnscoped, keyOfId } from "./call-ids.ts";
 import type { InvocationCommand, InvocationOutcome, KeyedResult } from "./commands.ts";
 import { isHeldAgainst } from "./holders.ts";
+import { KIND } from "./keys.ts";
 import {
   deleteInvocation,
   findInvocation,
@@ -71,10 +73,14 @@ export function putKeyedResult(keyed: KeyedResult, writer: RecordWriter, nowMs: 
   putNewResult(keyed, writer, nowMs, (abandoned?.attempt ?? 0) + 1);
 }
 
-/** Whether the key has a scoped id, and no record in either form, not even an expired one. */
-export function hasNoRecord(keyed: KeyedResult, reader: RecordReader): boolean {
-  if (!isScopedId(keyed.id) || findInvocation(reader, keyed.id, 0) !== undefined) return false;
-  return findUnscoped(reader, keyed, 0) === undefined;
+/** Whether a call has no record under its id or its key alone, not even an expired one. */
+export function hasNoRecord(
+  { id }: KeyedResult,
+  reader: Pick<RecordReader, "number" | "get">,
+): boolean {
+  const isFree = (name: string): boolean =>
+    reader.get(recordKeyOf(reader.number, KIND.invocation, name)) === undefined;
+  return isFree(id) && isFree(keyOfId(id));
 }
 
 /** Stores the result of a key that has no record, and reads nothing. */

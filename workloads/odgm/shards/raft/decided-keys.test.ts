@@ -1,15 +1,16 @@
-// A replica that relies on the leader's decisions reaches the state of one that ignores them, as
-// earlier releases do.
+// A replica that relies on the leader's decisions has the outcomes and the state of one that
+// ignores them, as earlier releases do.
 import { expect, it } from "@jest/globals";
 import * as fc from "fast-check";
 
 import { joined } from "#api/base/index.ts";
-import { findInvocation, type InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
+import { hasNoRecord, type InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { GroupWriter } from "../../raft/group.ts";
 import { GroupState } from "../../raft/state.ts";
-import { isKeyUnused } from "./decided-keys.ts";
+import { MemoryState } from "../../raft/testing/memory-state.ts";
 import { decodeOutcome, encodeCommand, type LoggedProposal } from "./raft-commands.ts";
 import { RaftMachine } from "./raft-machine.ts";
 
@@ -17,26 +18,55 @@ const NOTHING = (): void => undefined;
 const HEAD = { fingerprint: "f", slot: 1, fn: "add", object: "o", ttlMs: 5_000 };
 const result = { kind: "answered" as const, response: Uint8Array.of(1) };
 const work = { onObject: true, request: Uint8Array.of(1) };
-const LEASE = { term: 1, sequence: 2 ** 51 };
+const CALLS = 16;
 
 class Replica {
-  /** The lookups of calls that have reached the store. */
+  /** The lookups of calls that have reached the disk. */
   lookups = 0;
-  readonly state = new GroupState({
-    number: 1,
-    store: {
-      get: (key) => void (this.lookups += Number(key[5] === 16)),
-      scan: (range) => last(range),
-    },
-    committer: { openBatch: 1, add: NOTHING, writeBehind: NOTHING, whenDurable: NOTHING },
-    hasher: xxh3,
-    seal: undefined,
-    isVoid: false,
-  });
+  state: GroupState;
+  readonly #disk = new MemoryState(1);
   readonly #machine = new RaftMachine();
-  readonly #writer: GroupWriter;
+  readonly #isOlder: boolean;
 
-  constructor(isOlder = false) {
+  constructor(isOlder: boolean) {
+    this.#isOlder = isOlder;
+    this.state = this.#open();
+  }
+
+  #open(): GroupState {
+    const disk = this.#disk;
+    const get = (key: Uint8Array) => ((this.lookups += Number(key[5] === CALLS)), disk.get(key));
+    const state = new GroupState({
+      number: 1,
+      store: { get, scan: (range, order) => disk.scan(range, order) },
+      committer: {
+        openBatch: 1,
+        add: (_, writes) =>
+          writes.forEach(({ key, value }) => disk.set(key, value && joined([value].flat()))),
+        writeBehind: NOTHING,
+        whenDurable: NOTHING,
+      },
+      hasher: xxh3,
+      seal: () => this.#machine.seal(),
+      isVoid: false,
+    });
+    this.#machine.load(state, state.record().sealed);
+    return state;
+  }
+
+  /** Moves all changes from memory to the disk. */
+  flush(): void {
+    this.state.flush();
+    this.state.batchDurable(1);
+  }
+
+  restart(): void {
+    void this.state.settle();
+    this.state = this.#open();
+  }
+
+  /** Applies an entry of one command, a second after the one before it. */
+  apply(asked: LoggedProposal): string {
     const { state } = this;
     const view: GroupWriter = {
       number: state.number,
@@ -44,100 +74,97 @@ class Replica {
       scan: (range, order) => state.scan(range, order),
       set: (key, value) => state.set(key, value),
     };
-    this.#writer = isOlder ? view : state;
-    this.#machine.load(state, new Uint8Array(0));
-  }
-
-  /** Applies an entry of one command, a second after the one before it. */
-  apply(asked: LoggedProposal, index = this.state.applied + 1): string {
+    const index = state.applied + 1;
     const data = joined(encodeCommand({ kind: "invocation", ...asked }));
     const entry = { index, term: 1, position: 0, timeMs: index * 1_000, data };
-    this.state.begin(index);
-    const outcome = decodeOutcome(this.#machine.apply(entry, this.#writer));
-    this.state.endTurn();
+    state.begin(index);
+    const outcome = decodeOutcome(this.#machine.apply(entry, this.#isOlder ? view : state));
+    state.endTurn();
     return outcome.kind === "invocation" ? outcome.outcome.kind : outcome.kind;
   }
 }
 
-/** A stored call above all others, without which the state would not ask its store for any. */
-function last({ start, end }: { start: Uint8Array; end: Uint8Array }) {
-  const isOfCalls = start.byteLength === 6 && start[5] === 16 && end[5] === 17;
-  return isOfCalls ? [{ key: Uint8Array.of(...start, 0x7f), value: start, index: 1 }] : [];
+function pairOf() {
+  const [newer, older] = [new Replica(false), new Replica(true)];
+  const apply = (asked: LoggedProposal): string => {
+    const outcome = newer.apply(asked);
+    expect(outcome).toBe(older.apply(asked));
+    expect(newer.state.digest).toBe(older.state.digest);
+    return outcome;
+  };
+  return { newer, older, apply };
 }
 
-function finishOf(id: string, commits: number, unusedAt?: number): LoggedProposal {
+const sealOf = (id: string): LoggedProposal => ({
+  command: { kind: "seal", id, ...HEAD, result },
+  place: "o",
+});
+
+function finishOf(id: string, commits: number, unusedAt?: number, writes: ObjectWrite[] = []) {
+  const after = { term: commits === 0 ? 0 : 1, sequence: commits };
   return {
     command: { kind: "finish", keyed: { id, ...HEAD, result } },
     place: "o",
-    effects: { writes: [], token: LEASE, depth: 0 },
-    fence: { term: 1, after: { term: commits === 0 ? 0 : 1, sequence: commits }, unusedAt },
-  };
+    effects: { writes, token: { term: 1, sequence: 2 ** 51 }, depth: 0 },
+    fence: { term: 1, after, unusedAt },
+  } satisfies LoggedProposal;
 }
 
-it("a decided commit looks for no record of its key", () => {
-  const [newer, older] = [new Replica(), new Replica(true)];
-  for (const replica of [newer, older]) {
-    replica.apply({ command: { kind: "sweep" }, place: "o" });
-    expect(replica.apply(finishOf("k\no", 0, 1))).toBe("done");
-    expect(findInvocation(replica.state, "k\no", 0)?.result).toEqual(result);
+it("decided commits look for no key on disk, also beside other calls", () => {
+  const { newer, older, apply } = pairOf();
+  apply(sealOf("z\no"));
+  for (const replica of [newer, older]) replica.flush();
+  apply(sealOf("y\no"));
+  newer.lookups = older.lookups = 0;
+  for (const [at, key] of [..."abc"].entries()) {
+    expect(apply(finishOf(`${key}\no`, at, 2))).toBe("done");
   }
   expect([newer.lookups, older.lookups > 0]).toEqual([0, true]);
-  expect(newer.state.digest).toBe(older.state.digest);
 });
 
-it("a replica looks for itself if it has not applied every entry since the decision", () => {
-  const replica = new Replica();
-  replica.apply({ command: { kind: "sweep" }, place: "o" }, 5);
-  replica.apply(finishOf("k\no", 0, 4));
-  expect(replica.lookups).toBeGreaterThan(0);
+it("a replica looks on disk if the entry of the leader's look is there", () => {
+  const { newer, apply } = pairOf();
+  apply(sealOf("k\no"));
+  newer.flush();
+  expect(apply(finishOf("k\no", 0, 1))).toBe("known");
 });
 
-it("decisions change no outcome and no state, however far the leader's look lags", async () => {
+it("a commit that queues a call under its own id ends like any other", () => {
+  const { apply } = pairOf();
+  apply(sealOf("z\no"));
+  const later = [{ name: "alarm a", afterMs: 0, request: Uint8Array.of(1) }];
+  const write = { kind: "mutate" as const, id: "o", sets: [], deletes: [], create: true };
+  expect(apply(finishOf("later o alarm a", 0, 1, [{ ...write, terms: { later } }]))).toBe("done");
+});
+
+it("decisions change nothing, whenever the leader looks and a replica writes or restarts", async () => {
+  const uses = ["finish", "finish", "finish", "seal", "open", "unscoped"] as const;
   const step = fc.record({
-    kind: fc.constantFrom(
-      "finish",
-      "finish",
-      "finish",
-      "seal",
-      "open",
-      "unscoped",
-      "apply",
-      "apply",
-    ),
+    kind: fc.constantFrom(...uses, "apply", "apply", "apply", "flush", "restart"),
     key: fc.constantFrom(..."abcd"),
+    /** The commits that the leader expects before this one, rightly or not. */
+    ahead: fc.nat(2),
   });
   await fc.assert(
-    fc.property(fc.array(step, { maxLength: 60, size: "max" }), (steps) => {
-      const [newer, older] = [new Replica(), new Replica(true)];
+    fc.property(fc.array(step, { maxLength: 80, size: "max" }), (steps) => {
+      const { newer, older, apply } = pairOf();
       const log: LoggedProposal[] = [];
       let commits = 0;
-      const idOf = ({ command }: LoggedProposal) =>
-        command.kind === "finish" ? command.keyed?.id : undefined;
       const applyOne = (): void => {
         const asked = log.shift();
-        if (asked === undefined) return;
-        const [got, want] = [newer.apply(asked), older.apply(asked)];
-        // A decided commit checks its fence before its key.
-        if (got !== "token-stale" || want === "done") expect(got).toBe(want);
-        if (asked.fence !== undefined && want === "done") commits += 1;
-        expect([newer.state.digest, newer.state.bytes]).toEqual([
-          older.state.digest,
-          older.state.bytes,
-        ]);
+        if (asked !== undefined && apply(asked) === "done" && asked.fence) commits += 1;
       };
-      for (const { kind, key } of steps) {
-        const keyed = { id: `${key}\no`, ...HEAD, result };
+      for (const { kind, key, ahead } of steps) {
+        const id = `${key}\no`;
         const push = (command: InvocationCommand) => log.push({ command, place: "o" });
         if (kind === "apply") applyOne();
-        else if (kind === "seal") push({ kind, ...keyed });
-        else if (kind === "open") push({ kind, id: keyed.id, ...HEAD, work });
+        else if (kind === "flush" || kind === "restart") newer[kind]();
+        else if (kind === "seal") log.push(sealOf(id));
+        else if (kind === "open") push({ kind, id, ...HEAD, work });
         else if (kind === "unscoped") push({ kind: "open", id: key, ...HEAD, work });
         else {
-          const before = log.filter(({ fence }) => fence).map((one) => ({ id: idOf(one) }));
-          const unusedAt = isKeyUnused(keyed, older.state, before)
-            ? older.state.applied
-            : undefined;
-          log.push(finishOf(keyed.id, commits + before.length, unusedAt));
+          const isUnused = hasNoRecord({ id, ...HEAD, result }, older.state);
+          log.push(finishOf(id, commits + ahead, isUnused ? older.state.applied : undefined));
         }
       }
       while (log.length > 0) applyOne();

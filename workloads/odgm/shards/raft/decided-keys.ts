@@ -1,37 +1,31 @@
 // The leader decides whether the key of a method's commit is unused, so that no replica has to look
-// for it. Those lookups miss every cache, and get slower as the stored results grow.
+// for it on disk. Those lookups miss every cache, and get slower as the stored results grow.
 //
-// The leader looks when it proposes the commit, and logs how far it had applied the log. Entries
-// from there on may still use the key:
+// The leader looks when it proposes the commit, and logs how far it had applied the log. Only the
+// entries from there on can have used the key, and a replica usually still has their changes in
+// memory, because its state is written behind. If it has not, or finds the key there, it checks
+// the key as for any command.
 //
-// - Another decided commit has the same object, because the id includes that. So it is a
-//   predecessor, which the leader knows, or else it makes this commit fail its fence.
-// - Any other command stores its record in the usual way, which each replica notices. That replica
-//   then looks for itself, as it does after a restart.
-//
-// Either way the state is the same, so replicas of earlier releases can ignore the decision.
-import { hasNoRecord, INVOCATION_KINDS } from "#workloads/core/grid/invocations/index.ts";
-import type { KeyedResult } from "#workloads/core/grid/invocations/index.ts";
-import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
+// The outcome and the state are the same either way, so earlier releases can ignore the decision.
+import { hasNoRecord, type KeyedResult } from "#workloads/core/grid/invocations/index.ts";
 
 import type { GroupWriter } from "../../raft/group.ts";
-import type { ProposedCommit } from "./proposed-object.ts";
 import type { LoggedProposal } from "./raft-commands.ts";
+import { termsOf } from "./raft-commands.ts";
 
-/** On the leader: whether neither the applied state nor a predecessor has the key. */
-export function isKeyUnused(
-  keyed: KeyedResult,
-  applied: RecordReader,
-  predecessors: readonly Pick<ProposedCommit, "id">[],
-): boolean {
-  return predecessors.every(({ id }) => id !== keyed.id) && hasNoRecord(keyed, applied);
-}
-
-/** On any replica: the result of a commit whose key is certainly unused if its fence holds. */
+/** The result of a commit, if this replica knows without its disk that the key has no record. */
 export function decidedResultOf(
   { command, fence }: LoggedProposal,
-  { inserts }: GroupWriter,
+  { recent }: GroupWriter,
 ): KeyedResult | undefined {
-  if (command.kind !== "finish" || fence?.unusedAt === undefined) return undefined;
-  return inserts?.isQuietSince(INVOCATION_KINDS.first, fence.unusedAt) ? command.keyed : undefined;
+  if (command.kind !== "finish" || command.keyed === undefined) return undefined;
+  if (fence?.unusedAt === undefined || recent?.reachBackTo(fence.unusedAt) !== true)
+    return undefined;
+  return hasNoRecord(command.keyed, recent) ? command.keyed : undefined;
+}
+
+/** Whether the commit itself can store records of other calls, before it stores its result. */
+export function storesOtherCalls({ effects, outbox }: LoggedProposal): boolean {
+  const queues = effects?.writes.some((write) => termsOf(write)?.later !== undefined);
+  return queues === true || outbox !== undefined;
 }

@@ -16,8 +16,6 @@ const PROPOSED_MAX = 256;
 export interface ProposedCommit {
   /** The object's token if the commit succeeds. */
   readonly token: ExclusiveToken;
-  /** The id of the call whose result it stores, if any. */
-  readonly id: string | undefined;
   /** Whether the commit has succeeded. Undefined until `settle` reports the outcome. */
   hasSucceeded: boolean | undefined;
   /** Called when the outcome is known. */
@@ -49,9 +47,9 @@ export class ProposedObject {
   }
 
   /** Adds a commit that is about to be proposed. */
-  add(writes: readonly ObjectWrite[], token: ExclusiveToken, id?: string): ProposedCommit {
+  add(writes: readonly ObjectWrite[], token: ExclusiveToken): ProposedCommit {
     this.#predictLast();
-    const commit: ProposedCommit = { token, id, hasSucceeded: undefined, waiters: [], records: [] };
+    const commit: ProposedCommit = { token, hasSucceeded: undefined, waiters: [], records: [] };
     this.commits.push(commit);
     this.#unpredicted = writes;
     return commit;

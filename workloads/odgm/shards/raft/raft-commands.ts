@@ -52,10 +52,7 @@ export interface LeaseFence {
   readonly term: number;
   /** The object's token after the predecessors. Each commit under a lease advances it. */
   readonly after: ExclusiveToken;
-  /**
-   * The leader has found no record of the commit's key while it was at this log index, and no
-   * predecessor has that key. A replica may rely on this, or look for itself: see decided-keys.ts.
-   */
+  /** The leader's applied index when it found no record of the key; see decided-keys.ts. */
   readonly unusedAt?: number | undefined;
 }
 

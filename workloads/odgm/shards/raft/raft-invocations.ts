@@ -1,5 +1,6 @@
 import type { Scheduler } from "#api/base/index.ts";
-import { storesLetter, type InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
+import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
+import { hasNoRecord, storesLetter } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -16,7 +17,6 @@ import type {
 import { storageFull, tokenStale } from "../invocations.ts";
 import { mayGrow } from "../objects.ts";
 import { damageReportingReader } from "./damage-reports.ts";
-import { isKeyUnused } from "./decided-keys.ts";
 import type { LeaseFence } from "./raft-commands.ts";
 import {
   CALL_FORMAT_LEVEL,
@@ -129,9 +129,8 @@ export class RaftInvocations implements ShardInvocations {
     let settle: (hasSucceeded: boolean) => void;
     let unusedAt: number | undefined;
     try {
-      const isUnused = keyed && isKeyUnused(keyed, this.reader, this.leases.commitsOf(place));
-      if (isUnused === true) unusedAt = this.#host.group.appliedIndex;
-      settle = this.leases.propose(lease, writes, keyed?.id);
+      if (keyed && hasNoRecord(keyed, this.reader)) unusedAt = this.#host.group.appliedIndex;
+      settle = this.leases.propose(lease, writes);
     } catch (cause: unknown) {
       done(toFailure(cause));
       return;

@@ -137,25 +137,16 @@ export class RaftLeases {
     return isSame && lease.predecessor?.hasSucceeded !== false ? lease : undefined;
   }
 
-  /** The commits of the object that have no outcome yet. */
-  commitsOf(object: string): readonly ProposedCommit[] {
-    return this.#proposed.get(object)?.commits ?? [];
-  }
-
   /**
    * Uses up a lease for a commit, whose writes the next lease sees. The returned function must be
-   * called with the outcome. `id` is that of a keyed call.
+   * called with the outcome.
    */
-  propose(
-    lease: RaftLease,
-    writes: readonly ObjectWrite[],
-    id?: string,
-  ): (hasSucceeded: boolean) => void {
+  propose(lease: RaftLease, writes: readonly ObjectWrite[]): (hasSucceeded: boolean) => void {
     const { machine, reader } = this.#host;
     const { object, fence } = lease;
     const proposed = this.#proposed.get(object) ?? new ProposedObject(reader);
     if (this.#dependsOnPurge(writes)) proposed.isUncertain = true;
-    const commit = proposed.add(writes, machine.tokenAfter(fence.after, fence.term), id);
+    const commit = proposed.add(writes, machine.tokenAfter(fence.after, fence.term));
     lease.release();
     return this.#track(object, proposed, commit);
   }

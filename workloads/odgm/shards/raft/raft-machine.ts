@@ -44,7 +44,7 @@ import type {
   GroupMachine,
   GroupReader,
   GroupWriter,
-  Inserts,
+  RecentChanges,
 } from "../../raft/group.ts";
 import { applyErasure, hasMarkers, isErased, refusalByErasure, writesOf } from "../erasure.ts";
 import { dueObjects, timedSource } from "../expiry.ts";
@@ -54,7 +54,7 @@ import { isMoving, type PurgeBatch } from "../purge.ts";
 import { editedRowsOf, RowEdits } from "../row-edits.ts";
 import { SWEPT_CALLS, type SlotWatcher } from "../slots.ts";
 import type { ChangeFeed } from "./change-feed.ts";
-import { decidedResultOf } from "./decided-keys.ts";
+import { decidedResultOf, storesOtherCalls } from "./decided-keys.ts";
 import type {
   LoggedProposal,
   PartitionCommand,
@@ -425,7 +425,8 @@ export class RaftMachine implements GroupMachine {
     if (away !== undefined) return away;
     const closed = this.mayHaveMarkers ? refusalByErasure(asked, state) : undefined;
     if (closed !== undefined) return { kind: closed };
-    const checked = decidedResultOf(asked, state) ? withoutResult(command) : command;
+    let decided = decidedResultOf(asked, state);
+    const checked = decided ? withoutResult(command) : command;
     const refused = refusalOfCommit(checked, enteredBy(asked), state, timeMs);
     if (refused !== undefined) return { kind: "invocation", outcome: refused };
     if (this.isFencedOff(asked, term, state)) return { kind: "token-stale" };
@@ -438,8 +439,7 @@ export class RaftMachine implements GroupMachine {
     if (fence !== undefined) this.issue(term, place, state, fence.after);
     for (const one of outbox) this.events.run(one, at, this.recordWriter(state));
     const versionOf = (id: string): number => versionsAt(objectReader(state), this.timeMs)(id);
-    // The writes may have queued a call under any name.
-    const decided = decidedResultOf(asked, state);
+    if (storesOtherCalls(asked)) decided &&= decidedResultOf(asked, state);
     const rest = decided ? checked : command;
     const outcome = runInvocation(rest, this.recordWriter(state), timeMs, versionOf);
     if (decided !== undefined) putNewResult(decided, this.writersOf(state).inserting, timeMs);
@@ -499,11 +499,11 @@ export class RaftMachine implements GroupMachine {
 
   private writersOf(state: GroupWriter): Writers {
     if (this.writers?.state === state) return this.writers;
-    const inserting = this.newWriter(state, state.inserts);
+    const inserting = this.newWriter(state, state.recent);
     return (this.writers = { state, plain: this.newWriter(state), inserting });
   }
 
-  private newWriter(state: GroupWriter, inserts?: Inserts): GroupWriter {
+  private newWriter(state: GroupWriter, recent?: RecentChanges): GroupWriter {
     return {
       number: state.number,
       get: (key) => state.get(key),
@@ -511,7 +511,7 @@ export class RaftMachine implements GroupMachine {
       keysIn: (range) => keysIn(state, range),
       set: (key, value) => {
         this.watcher?.recordWritten(key, value, state);
-        if (inserts && value && isInvocationKey(key)) inserts.insert(key, value);
+        if (recent && value && isInvocationKey(key)) recent.insert(key, value);
         else state.set(key, value);
         if (value !== undefined && isQueueKey(key)) this.onQueued?.(key);
       },
