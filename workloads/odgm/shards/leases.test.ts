@@ -1,5 +1,5 @@
 // Leases and the `finish` command on real shards: three Raft replicas in virtual time, and Basic.
-import { describe, expect, it } from "@jest/globals";
+import { describe, expect, it, jest } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
@@ -271,18 +271,16 @@ describe("a key that a Raft leader has found unused", () => {
     ],
   ])("commits nothing if %s has it, applied or not", async (_, use, outcome) => {
     for (const isApplied of [false, true]) {
-      const { bed, shards } = await raft();
-      // The first commit raises the format, and the second is decided.
-      for (const other of ["a\no", "b\no"]) {
-        bed.finish(bed.lease(), other);
-        await bed.outcomes();
-      }
-      use(bed);
-      if (isApplied) await bed.outcomes();
-      // Later entries put the earlier use behind the leader's look.
-      if (isApplied) bed.finish(bed.lease(), undefined);
-      if (isApplied) await bed.outcomes();
-      const version = bed.version;
+      const { bed, shards, hosts } = await raft();
+      bed.finish(bed.lease(), "first\no");
+      if (isApplied) use(bed);
+      await bed.outcomes();
+      // Replicas rely on a decision only while they have its entry in memory.
+      for (const { world } of hosts) jest.spyOn(world.committer, "writeBehind").mockReturnValue();
+      bed.finish(bed.lease());
+      await bed.outcomes();
+      const { version } = bed;
+      if (!isApplied) use(bed);
       bed.finish(bed.lease(), id);
       expect((await bed.outcomes()).at(-1)).toBe(outcome);
       expect(shards.map((shard) => shard.get("o")?.version)).toEqual(Array(3).fill(version));
