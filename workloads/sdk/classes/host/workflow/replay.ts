@@ -116,7 +116,7 @@ export class Replay {
     if (isNewResult && task.around === undefined) now.accepts &&= !now.isWorkflow;
     this.lastDelivered = number;
     now.place = Math.max(now.place, number);
-    if (isWait(task)) now.wait = number;
+    task.wait = now.wait = isWait(task) ? number : now.wait;
     now.late.delete(task);
     this.#review();
   }

@@ -213,7 +213,8 @@ function acceptAdded(now: Situation, task: Asked): Ruling {
   const mayRun = now.accepts || now.isNamed("run", task);
   if (!mayRun || now.missing.some((past) => titleOf(past) === start)) return undefined;
   const steps = now.missing.filter(({ record }) => record.role === "step" && task.role === "step");
-  const same = twinsOf(now, task);
+  // A wait that was asked for beside the task may be in another branch, and so separates nothing.
+  const same = twinsOf(now, task, []);
   const early = [...now.asked.values()].filter((one) => mayBelongTo(now, one, task));
   if (same.length + early.length + now.named.length > 0 && !now.isNamed("run", task))
     return why.undecided(now, task, { same: [...same, ...steps], run: [...early, task] });
@@ -241,13 +242,13 @@ function parkAt(now: Situation, task: Asked): Ruling {
 }
 
 /** The records that a call or send could stand for. No recorded wait lies between them. */
-function twinsOf(now: Situation, task: Task): readonly PastTask[] {
+function twinsOf(now: Situation, task: Task, asked = now.waits): readonly PastTask[] {
   if (task.around !== undefined || !now.isBehind) return writesLike(now, task);
   // The records of older runners do not tell a step from a wait.
   const waits = now.missing
     .filter(({ slot, record }) => record.role !== "step" && !slot.startsWith(RESERVED_PREFIX))
     .map(({ number }) => number);
-  const next = Math.min(...[...now.waits, ...waits].filter((number) => number > now.wait));
+  const next = Math.min(...[...asked, ...waits].filter((number) => number > now.wait));
   return now.missing.filter((it) => it.number >= now.wait && it.number < next && isTwin(task, it));
 }
 

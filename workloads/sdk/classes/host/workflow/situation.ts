@@ -12,9 +12,10 @@ export interface Asked extends Task {
   /** Its own slot, and the one whose records it uses. They differ if it is paired. */
   readonly own: string;
   slot: string;
-  /** The values of `Situation.place` and `wait` at the request. */
+  /** The value of `Situation.place` at the request. */
   readonly place: number;
-  readonly wait: number;
+  /** That of `Situation.wait` at the request, and then at the outcome: other branches wait too. */
+  wait: number;
   /** The number of its recorded outcome. */
   result?: number | undefined;
   /** Whether it is a readonly call. Set by the decision `probe`. */
