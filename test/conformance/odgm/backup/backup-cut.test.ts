@@ -149,6 +149,8 @@ it("pins no partition whose objects are on their way", async () => {
 it("confirms no cut without a quorum", async () => {
   const { client, cut } = await firstOf(beds.raft);
   await client.pinCut(cut, options);
-  await beds.raft.grid.kill(1);
+  // A leader can notice a killed member at once, and would then refuse without asking.
+  beds.raft.grid.pod(1).odgm.kill("SIGSTOP");
   await expect(client.confirmCut(cut, options)).rejects.toThrow(/leader/);
+  await beds.raft.grid.kill(1);
 });
