@@ -19,9 +19,9 @@ export const ODGM_RESOURCES = { requests: ODGM_REQUESTS, limits: { memory: "512M
 export const PARTITION_RPS = 4_000;
 
 /**
- * Calls of methods per second that one partition is planned to serve: just below the 1,352 keyed
- * writes with a rule and a row that `npm run bench -- classes` measured with three Raft members and
- * 64 callers (docs/benchmarks/classes.md, "Figures of method calls"). It plans only new data, so a
- * new value splits no existing partition.
+ * Calls of methods per second that one partition is planned to serve: just below the 1,418 keyed
+ * writes that `npm run bench -- classes` measured with three Raft members and 64 callers
+ * (docs/benchmarks/classes.md, "Figures of method calls"). It plans only new data, so a new value
+ * splits no existing partition.
  */
 export const PARTITION_METHOD_RPS = 1_300;

@@ -29,8 +29,8 @@ export interface PodModel {
 const CPU_UTILIZATION = 0.7;
 /** Pods are given up only if this many times the need fits the rest, so noise moves none. */
 const KEEP_FACTOR = 1.15;
-/** Just below the 867 keyed writes on one object with three members; docs/benchmarks/classes.md. */
-const RAFT_OBJECT_RPS = 800;
+/** Just below the 745 keyed writes on one object with three members; docs/benchmarks/classes.md. */
+const RAFT_OBJECT_RPS = 700;
 
 /** The stages of `pods` pods. `limit` is the load at which they last needed another one. */
 export function podStages(model: PodModel, pods: number, limit?: Mark): readonly Stage[] {
