@@ -17,7 +17,7 @@ const SEEDS: Readonly<Record<string, number>> = {
   "calls keeps-abandoned-calls": 1,
   "calls oldest-call-first": 1,
   "calls oldest-caller-first": 2,
-  "calls old-call-keeps-its-object": 7,
+  "calls old-call-keeps-its-object": 2,
   "calls callers-take-no-turns": 7,
   "calls runner-never-pings": 5,
 };
