@@ -1,2 +1,2 @@
 /** The version of the programs. Images have no package.json, so a test keeps the two equal. */
-export const VERSION = "0.3.0";
+export const VERSION = "0.4.0";
