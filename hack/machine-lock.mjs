@@ -18,7 +18,10 @@ const isNoListing = (args) => !args.includes("--list");
 
 /** For each script that can be heavy: its npm script, and the arguments that make it heavy. */
 const HEAVY = new Map([
-  ["hack/scripts/test.ts", ["test", isNoListing]],
+  [
+    "hack/scripts/test.ts",
+    ["test", (args) => isNoListing(args) && !args.includes("--save-durations")],
+  ],
   ["hack/scripts/start.ts", ["start", (args) => !args.includes("--embedded")]],
   ["hack/scripts/check.ts", ["check", isNoListing]],
   ["hack/scripts/e2e.ts", ["e2e", always]],

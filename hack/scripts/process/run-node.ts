@@ -19,6 +19,8 @@ export interface RunOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Whether the output is printed in one piece at the end. */
   readonly isQuiet?: boolean;
+  /** Receives the pid of the process. */
+  readonly onStart?: (pid: number) => void;
   /** Receives the output of a quiet program when it has ended. */
   readonly onOutput?: (output: string) => void;
   /**
@@ -35,7 +37,7 @@ export interface RunOptions {
  */
 export async function runNode(
   args: readonly string[],
-  { env = {}, isQuiet = false, onOutput, ended, last }: RunOptions = {},
+  { env = {}, isQuiet = false, onStart, onOutput, ended, last }: RunOptions = {},
 ): Promise<number> {
   const signals = ended === undefined ? new Signals() : undefined;
   const stop = ended ?? signals?.ended;
@@ -47,6 +49,7 @@ export async function runNode(
     env: { NODE_COMPILE_CACHE: COMPILE_CACHE, ...process.env, ...env },
     detached: true,
   });
+  if (child.pid !== undefined) onStart?.(child.pid);
   const said: Buffer[] = [];
   child.stdout?.on("data", (chunk: Buffer) => said.push(chunk));
   child.stderr?.on("data", (chunk: Buffer) => said.push(chunk));

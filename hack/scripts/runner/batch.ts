@@ -22,12 +22,15 @@ const STOPPED = "stopped because it overran the budget; a later run makes it up"
 /** Receives the verdict of a suite. A later verdict of the same suite replaces the earlier one. */
 export type Report = (suite: Suite, verdict: Verdict) => void;
 
+/** The options of a batch's program, which must be stoppable. */
+export type BatchOptions = RunOptions & { readonly ended: AbortSignal };
+
 type Suites = readonly [Suite, ...Suite[]];
 
 /** Once `ended` aborts, the unfinished suites get no verdict and count as skipped. */
 export async function runBatch(
   suites: Suites,
-  options: RunOptions & { readonly ended: AbortSignal },
+  options: BatchOptions,
   report: Report,
 ): Promise<Counts> {
   const [{ name, command, tier }] = suites;

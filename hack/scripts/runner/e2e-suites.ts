@@ -25,10 +25,6 @@ export type Image = keyof typeof IMAGE_FOLDERS;
 /** One file, `test/e2e/NAME.test.ts`. */
 export interface E2eSuite {
   readonly name: string;
-  /**
-   * The expected duration on two cores with the cluster up; if namespaced, beside two other suites.
-   */
-  readonly minutes: number;
   /** Entry points and folders. A change to them, or to anything they import, selects the suite. */
   readonly about: readonly string[];
   /**
@@ -74,52 +70,47 @@ const VOLUMES: readonly Image[] = [...TARGETS, "csi-driver"];
 const BUCKETS: readonly Image[] = [...DATA, ...TARGETS, "s3"];
 const EVERY_IMAGE = Object.keys(IMAGE_FOLDERS) as readonly Image[];
 
-/** The short suites, about seven minutes in total. The first one is part of every run. */
+/** The short suites. The first one is part of every run. */
 export const SHORT_E2E: readonly E2eSuite[] = [
   {
     name: "quickstart",
-    minutes: 1.5,
     images: [...PLATFORM, ...FUNCTIONS, ...CODE],
     about: [...OPERATOR, ...GRID, "README.md", TUTORIAL],
   },
-  { name: "raft", minutes: 1.5, images: DATA, about: GRID },
-  { name: "mst", minutes: 0.5, images: DATA, isNamespaced: true, about: GRID },
-  { name: "drift", minutes: 0.5, images: FUNCTIONS, isNamespaced: true, about: OPERATOR },
-  { name: "operator", minutes: 2.5, images: FUNCTIONS, about: [...OPERATOR, "hack/operator"] },
-  { name: "trouble", minutes: 0.5, images: FUNCTIONS, isNamespaced: true, about: OPERATOR },
+  { name: "raft", images: DATA, about: GRID },
+  { name: "mst", images: DATA, isNamespaced: true, about: GRID },
+  { name: "drift", images: FUNCTIONS, isNamespaced: true, about: OPERATOR },
+  { name: "operator", images: FUNCTIONS, about: [...OPERATOR, "hack/operator"] },
+  { name: "trouble", images: FUNCTIONS, isNamespaced: true, about: OPERATOR },
 ];
 
 /** The long suites that show that no data is lost. */
 export const GUARDING_DATA: readonly E2eSuite[] = [
-  { name: "handover", minutes: 10, images: VOLUMES, about: CLAIMS },
-  { name: "backup", minutes: 7, images: CODE, isNamespaced: true, about: BACKUPS },
+  { name: "handover", images: VOLUMES, about: CLAIMS },
+  { name: "backup", images: CODE, isNamespaced: true, about: BACKUPS },
   // A change to a stored format also selects this suite.
   {
     name: "upgrade",
-    minutes: 18,
     images: [...FUNCTIONS, ...CODE, ...TARGETS],
     about: ["config/operators", "docs/guides/upgrade.md"],
     cluster: "own",
   },
   {
     name: "growth",
-    minutes: 1,
     images: DATA,
     about: ["workloads/odgm/convert", "controllers/odgm-collection"],
   },
-  { name: "grid", minutes: 7, images: DATA, about: GRID },
-  { name: "shared-pods", minutes: 1, images: DATA, about: [...GRID, "controllers/opackage"] },
+  { name: "grid", images: DATA, about: GRID },
+  { name: "shared-pods", images: DATA, about: [...GRID, "controllers/opackage"] },
   {
     name: "spread",
-    minutes: 7,
     images: DATA,
     about: ["controllers/odgm-collection", "docs/runbooks/crowded-replicas.md"],
   },
-  { name: "claim", minutes: 6, images: VOLUMES, about: [...CLAIMS, "docs/guides/volumes.md"] },
-  { name: "stripes", minutes: 5, images: VOLUMES, about: CLAIMS },
+  { name: "claim", images: VOLUMES, about: [...CLAIMS, "docs/guides/volumes.md"] },
+  { name: "stripes", images: VOLUMES, about: CLAIMS },
   {
     name: "s3",
-    minutes: 14,
     images: BUCKETS,
     about: [
       "workloads/s3/main.ts",
@@ -132,7 +123,6 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
   },
   {
     name: "s3-recovery",
-    minutes: 6,
     images: BUCKETS,
     about: [
       "workloads/s3/journal",
@@ -143,42 +133,36 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
     ],
     cluster: "own",
   },
-  { name: "disaster", minutes: 3, images: CODE, isNamespaced: true, about: BACKUPS },
-  { name: "restore", minutes: 1.5, images: [...PLATFORM, ...CODE], about: BACKUPS, cluster: "own" },
+  { name: "disaster", images: CODE, isNamespaced: true, about: BACKUPS },
+  { name: "restore", images: [...PLATFORM, ...CODE], about: BACKUPS, cluster: "own" },
   {
     name: "claim-database",
-    minutes: 12,
     images: VOLUMES,
     about: [...CLAIMS, "docs/runbooks/wrong-disk.md"],
   },
   {
     name: "snapshots",
-    minutes: 9,
     images: VOLUMES,
     about: [...CLAIMS, "config/optional/snapshots"],
   },
   {
     name: "full-disks",
-    minutes: 4,
     images: VOLUMES,
     about: [...CLAIMS, "config/optional/snapshots"],
   },
   {
     name: "rebalance",
-    minutes: 7,
     images: VOLUMES,
     about: [...CLAIMS, "config/optional/snapshots"],
   },
-  { name: "claim-sanity", minutes: 3, images: VOLUMES, about: CLAIMS },
+  { name: "claim-sanity", images: VOLUMES, about: CLAIMS },
   {
     name: "ost-target",
-    minutes: 6,
     images: [...TARGETS, ...FUNCTIONS],
     about: [OST, "controllers/ost-target"],
   },
   {
     name: "deletion",
-    minutes: 6,
     images: FUNCTIONS,
     about: [...OPERATOR, ...RUNBOOKS],
   },
@@ -187,19 +171,16 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
 const OTHERS: readonly E2eSuite[] = [
   {
     name: "identity",
-    minutes: 2,
     images: CODE,
     about: [GATEWAY, "workloads/odgm/serve", ...CLASSES],
   },
   {
     name: "applications",
-    minutes: 6,
     images: CODE,
     about: ["examples/shop", "examples/chat", "workloads/sdk/client", ...CLASSES, ...GRID],
   },
   {
     name: "live",
-    minutes: 7,
     images: CODE,
     about: [
       "examples/chat",
@@ -214,7 +195,6 @@ const OTHERS: readonly E2eSuite[] = [
   },
   {
     name: "bad-days",
-    minutes: 7,
     images: CODE,
     about: [
       ...CLASSES,
@@ -228,7 +208,6 @@ const OTHERS: readonly E2eSuite[] = [
   },
   {
     name: "locked-down",
-    minutes: 6,
     images: [...CODE, ...VOLUMES, "s3"],
     about: [
       ...OPERATOR,
@@ -242,22 +221,19 @@ const OTHERS: readonly E2eSuite[] = [
   },
   {
     name: "denied-egress",
-    minutes: 2,
     images: FUNCTIONS,
     isNamespaced: true,
     about: [...OPERATOR, ODGM],
   },
   {
     name: "workflows",
-    minutes: 6,
     images: CODE,
     isNamespaced: true,
     about: ["workloads/odgm/invoke", "workloads/gateway/watch", ...CLASSES],
   },
-  { name: "class-suite", minutes: 1, images: CODE, isNamespaced: true, about: CLASSES },
+  { name: "class-suite", images: CODE, isNamespaced: true, about: CLASSES },
   {
     name: "model",
-    minutes: 2,
     images: DATA,
     isNamespaced: true,
     about: [
@@ -269,28 +245,24 @@ const OTHERS: readonly E2eSuite[] = [
   },
   {
     name: "oaas",
-    minutes: 4,
     images: CODE,
     isNamespaced: true,
     about: ["cli/cluster", "cli/calls", "bin"],
   },
   {
     name: "console",
-    minutes: 2.5,
     images: [...CODE, ...TARGETS],
     about: ["cli/console", "console", "hack/console"],
   },
-  { name: "calls", minutes: 3, images: FUNCTIONS, about: [GATEWAY, "workloads/odgm/invoke"] },
+  { name: "calls", images: FUNCTIONS, about: [GATEWAY, "workloads/odgm/invoke"] },
   {
     name: "code",
-    minutes: 8,
     images: CODE,
     isNamespaced: true,
     about: [...CLASSES, "controllers/class-runtime/render"],
   },
   {
     name: "class-image",
-    minutes: 3,
     images: CODE,
     isNamespaced: true,
     about: [
@@ -301,7 +273,6 @@ const OTHERS: readonly E2eSuite[] = [
   },
   {
     name: "zenoh",
-    minutes: 1.5,
     images: CODE,
     about: [
       "workloads/odgm/serve/zenoh",
@@ -313,39 +284,33 @@ const OTHERS: readonly E2eSuite[] = [
   },
   {
     name: "python",
-    minutes: 1.5,
     images: DATA,
     about: ["config/samples/python", "controllers/class-runtime/plan/python-sdk.ts"],
   },
   {
     name: "tenants",
-    minutes: 2,
     images: [...DATA, "fn-counter"],
     about: [...OPERATOR, "workloads/gateway/routing"],
   },
-  { name: "environments", minutes: 1, images: DATA, about: [...OPERATOR, ...GRID] },
+  { name: "environments", images: DATA, about: [...OPERATOR, ...GRID] },
   {
     name: "outage",
-    minutes: 2.5,
     images: FUNCTIONS,
     about: [...OPERATOR, "config/overlays/local"],
   },
   {
     name: "scale-to-zero",
-    minutes: 7,
     images: [...CODE, "fn-echo"],
     about: ["operators/oaas/zero", GATEWAY],
   },
   {
     name: "knative",
-    minutes: 6.5,
     images: [...PLATFORM, ...DATA, "fn-counter", "fn-echo"],
     about: ["controllers/class-runtime", "workloads/platform/functions", "workloads/sdk/run.ts"],
     cluster: "own",
   },
   {
     name: "goals",
-    minutes: 8,
     images: [...DATA, "fn-echo"],
     about: [
       "operators/oaas/goals",
@@ -357,32 +322,28 @@ const OTHERS: readonly E2eSuite[] = [
   },
   {
     name: "release",
-    minutes: 2.5,
     images: EVERY_IMAGE,
     about: ["hack/release", "hack/images/push"],
     cluster: "own",
   },
   {
     name: "argocd",
-    minutes: 4,
     images: [...PLATFORM, ...FUNCTIONS, ...CODE],
     about: ["config/argocd", "docs/guides/argocd.md", TUTORIAL],
     cluster: "own",
   },
   {
     name: "sites",
-    minutes: 18.5,
     images: CODE,
     about: [...OPERATOR, ...GRID, "config/optional/relay", "docs/guides/sites.md"],
     cluster: "own",
   },
   {
     name: "velero",
-    minutes: 6,
     images: VOLUMES,
     about: ["hack/cluster/build/velero.ts", "docs/guides/snapshots.md"],
   },
-  { name: "stock-kernel", minutes: 5.5, images: [], about: [DRIVER], cluster: "none" },
+  { name: "stock-kernel", images: [], about: [DRIVER], cluster: "none" },
 ];
 
 /** All e2e suites, in order. */
@@ -392,7 +353,7 @@ export const E2E_SUITES: readonly E2eSuite[] = [...SHORT_E2E, ...GUARDING_DATA, 
 export function e2eSuiteOf(file: string): E2eSuite {
   const name = basename(file, ".test.ts");
   const suite = E2E_SUITES.find((one) => one.name === name);
-  return suite ?? { name, minutes: 5, images: EVERY_IMAGE, about: [] };
+  return suite ?? { name, images: EVERY_IMAGE, about: [] };
 }
 
 /** The images that the shared cluster needs for those of these suites that use it. */

@@ -7,9 +7,10 @@ import { removeClustersOf } from "#hack/cluster/index.ts";
 
 import { keepE2eLogs, removeE2eCluster } from "../deploy/e2e-cluster.ts";
 import { runNode } from "../process/run-node.ts";
-import { REPORTS, runBatch, type Report } from "./batch.ts";
+import { REPORTS, runBatch, type BatchOptions, type Report } from "./batch.ts";
+import { CpuMeter, type Account } from "./cpu.ts";
 import type { Need, Unmet } from "./needs.ts";
-import type { Batch } from "./schedule.ts";
+import { SIDE_BY_SIDE, type Batch } from "./schedule.ts";
 import type { Counts } from "./tally.ts";
 
 const PREPARE = "hack/scripts/runner/prepare.ts";
@@ -22,11 +23,12 @@ export class Executor {
   /** Failures outside of any suite. */
   readonly failures: string[] = [];
   readonly #ended: AbortSignal;
+  readonly #meter = new CpuMeter();
   /** The images that the shared cluster gets. */
   readonly #images: readonly string[];
   /**
    * `down`: this run has no shared cluster. `up`: it is ready. `broken`: it did not start, and is
-   * not tried again. Only the e2e lane and {@link close} change it.
+   * not tried again. Only the first lane and {@link close} change it.
    */
   #cluster: "down" | "up" | "broken" = "down";
   /** Set once a batch was stopped at its time limit. */
@@ -50,16 +52,17 @@ export class Executor {
   }
 
   /** Undefined if the batch could not run because the shared cluster did not start. */
-  async run(batch: Batch, isQuiet: boolean, report: Report): Promise<Counts | undefined> {
+  async run(batch: Batch, isFirstLane: boolean, report: Report): Promise<Counts | undefined> {
     const [{ name, cluster }] = batch.suites;
     const limitMs = Math.min(Math.ceil(batch.limitSeconds * 1000), TIMER_MS_MAX);
     const overrun = AbortSignal.timeout(limitMs);
     if (cluster === "shared" && !(await this.#startCluster())) return undefined;
-    // Two clusters at once would overload a small machine.
-    if (cluster === "own" || cluster === "none") await this.#removeCluster();
+    // Two clusters at once would overload a small machine, and an idle one slows down the tests.
+    if (isFirstLane && cluster !== "shared") await this.#removeCluster();
     const ended = AbortSignal.any([this.#ended, overrun]);
     const env = { OAAS_CLUSTER_OWNER: OWNER };
-    const counts = await runBatch(batch.suites, { ended, isQuiet, env }, report);
+    // Only the first lane prints while it runs.
+    const counts = await this.#measure(batch, { ended, isQuiet: !isFirstLane, env }, report);
     if (cluster === "shared" && counts.failed > 0) await this.#keepLogs(basename(name));
     this.#hasOverrun ||= overrun.aborted;
     // A stopped suite may have left nodes switched off.
@@ -71,6 +74,25 @@ export class Executor {
   async close(): Promise<void> {
     await this.#removeCluster();
     if (this.#ended.aborted || this.#hasOverrun) await this.#attempt(() => removeClustersOf(OWNER));
+  }
+
+  /** Runs the batch, and adds the CPU time to each verdict. */
+  async #measure(batch: Batch, options: BatchOptions, report: Report): Promise<Counts> {
+    if (process.platform !== "linux") return await runBatch(batch.suites, options, report);
+    const [{ cluster, isNamespaced }] = batch.suites;
+    const atOnce = isNamespaced === true ? Math.min(SIDE_BY_SIDE, batch.suites.length) : 1;
+    let account: Account | undefined;
+    const onStart = (pid: number): void => {
+      account = this.#meter.open(cluster === undefined ? pid : undefined);
+    };
+    try {
+      return await runBatch(batch.suites, { ...options, onStart }, (suite, verdict) => {
+        const cpuSeconds = (account?.cpuSecondsOfLast(verdict.seconds) ?? 0) / atOnce;
+        report(suite, { ...verdict, cpuSeconds });
+      });
+    } finally {
+      account?.close();
+    }
   }
 
   async #startCluster(): Promise<boolean> {

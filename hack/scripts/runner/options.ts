@@ -1,6 +1,8 @@
 // The command line of `npm test` and `npm run check`.
 import { Command, InvalidArgumentError, Option } from "commander";
 
+import { STEP_ALIASES } from "./steps.ts";
+
 /**
  * `quick`: the quick suites. `changed`: also unproven suites. `all`: every unproven suite.
  * `steps`: `--only` without a form; whole steps, but of the long e2e suites only the changed ones.
@@ -26,6 +28,8 @@ export interface Options {
   /** The record of passes is not read. It is still written. */
   readonly isFresh: boolean;
   readonly isList: boolean;
+  /** Nothing runs; the durations of the record are written into the repository. */
+  readonly isSaveDurations: boolean;
 }
 
 interface Flags {
@@ -36,6 +40,7 @@ interface Flags {
   readonly minutes?: number;
   readonly fresh?: true;
   readonly list?: true;
+  readonly saveDurations?: true;
 }
 
 const BUDGET_MINUTES: Readonly<Record<Form, number>> = {
@@ -66,6 +71,7 @@ export function parseOptions(
     .addOption(minutes.argParser(parseMinutes))
     .option("--fresh", "ignore the record of passes")
     .option("--list", "print what would run and what would be skipped")
+    .option("--save-durations", "run nothing; copy the recorded durations to durations.json")
     .configureOutput({ writeOut: say, writeErr: say })
     .showHelpAfterError()
     .exitOverride()
@@ -85,6 +91,7 @@ export function parseOptions(
     minutes: flags.minutes ?? BUDGET_MINUTES[form],
     isFresh: flags.fresh === true,
     isList: flags.list === true,
+    isSaveDurations: flags.saveDurations === true,
   };
 }
 
@@ -95,7 +102,10 @@ function formOf({ all, changed, only }: Flags): Form {
 }
 
 function parseSteps(available: readonly string[], text: string): readonly string[] {
-  const names = text.split(",").filter((name) => name !== "");
+  const names = text
+    .split(",")
+    .filter((name) => name !== "")
+    .map((name) => STEP_ALIASES.get(name) ?? name);
   if (names.length === 0 || names.some((name) => !available.includes(name))) {
     throw new InvalidArgumentError(`The steps are ${available.join(", ")}.`);
   }

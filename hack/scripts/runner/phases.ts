@@ -8,8 +8,8 @@ import { closingLine, type Counts, type Skip, type StepResult } from "./tally.ts
 export interface RunPorts {
   /** The time since the run began, including installing and building. */
   elapsedSeconds(): number;
-  /** Undefined if the shared cluster did not start. Quiet output is printed at the end. */
-  run(batch: Batch, isQuiet: boolean): Promise<Counts | undefined>;
+  /** Undefined if the shared cluster did not start. The first lane has the clusters. */
+  run(batch: Batch, isFirstLane: boolean): Promise<Counts | undefined>;
   /** The suites whose needs the machine meets. Only the first phase does not wait for it. */
   readonly possible: Promise<readonly Selected[]>;
   say(line: string): void;
@@ -31,12 +31,12 @@ export async function runPhases(
 ): Promise<Outcome> {
   const results: StepResult[] = [];
   const skips: Skip[] = [];
-  const runBatch = async (batch: Batch, isQuiet: boolean): Promise<void> => {
+  const runBatch = async (batch: Batch, isFirstLane: boolean): Promise<void> => {
     const [{ step }] = batch.suites;
     const names = batch.suites.map(({ name }) => name);
     const startSeconds = ports.elapsedSeconds();
     ports.say(`\n== minute ${Math.floor(startSeconds / 60)}: ${names.join(", ")} ==`);
-    const counts = await ports.run(batch, isQuiet);
+    const counts = await ports.run(batch, isFirstLane);
     if (ports.ended.aborted) return;
     if (counts === undefined) {
       skips.push(...names.map((name) => ({ name, reason: "the cluster did not start" })));
@@ -53,8 +53,7 @@ export async function runPhases(
     const runLane = async (lane: readonly Planned[], at: number): Promise<void> => {
       for (const batch of batchesOf(lane, secondsLeft, (skip) => void skips.push(skip))) {
         if (ports.ended.aborted) return;
-        // Only the first lane prints while it runs.
-        await runBatch(batch, at > 0);
+        await runBatch(batch, at === 0);
       }
     };
     [possible] = await Promise.all([ports.possible, ...lanes.map(runLane)]);

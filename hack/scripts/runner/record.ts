@@ -11,8 +11,9 @@ import type { Verdict } from "./verdicts.ts";
 export interface Entry {
   /** The last pass: the hash of its inputs, and its number of tests. A failure removes it. */
   readonly pass?: { readonly inputs: string; readonly tests: number };
-  /** The duration of the last pass. */
+  /** The wall time of the last run that passed tests and failed none, and on Linux its CPU time. */
   readonly seconds?: number;
+  readonly cpuSeconds?: number;
   /** The start of the first run that found the suite unproven. A pass removes it. */
   readonly unprovenSinceMs?: number;
   /** Set by a failure, and removed by the next run without one. */
@@ -25,16 +26,20 @@ export interface Entry {
  */
 export function entryAfter(
   before: Entry,
-  { passed, failed, skipped, seconds }: Verdict,
+  { passed, failed, skipped, ...duration }: Verdict,
   inputs: string | undefined,
   runStartMs: number,
 ): Entry {
-  const duration = before.seconds === undefined ? {} : { seconds: before.seconds };
-  if (failed > 0) return { ...duration, hasFailed: true };
+  if (failed > 0) return { ...timesOf(before), hasFailed: true };
   if (skipped > 0 || passed === 0 || inputs === undefined) {
-    return { ...duration, unprovenSinceMs: runStartMs };
+    return { ...timesOf(passed === 0 ? before : duration), unprovenSinceMs: runStartMs };
   }
-  return { pass: { inputs, tests: passed }, seconds };
+  return { pass: { inputs, tests: passed }, ...timesOf(duration) };
+}
+
+function timesOf({ seconds, cpuSeconds }: Entry): Entry {
+  if (seconds === undefined) return {};
+  return cpuSeconds === undefined ? { seconds } : { seconds, cpuSeconds };
 }
 
 /**

@@ -13,6 +13,7 @@ import { FAILURE_LOGS } from "../deploy/e2e-cluster.ts";
 import { exitCodeOf, Signals } from "../process/signals.ts";
 import type { Report } from "./batch.ts";
 import { findChanges, type Changes } from "./changes.ts";
+import { readDurations, saveDurations, withRecorded } from "./durations.ts";
 import { e2eSuiteOf, sharedImagesOf } from "./e2e-suites.ts";
 import { Executor } from "./execute.ts";
 import { Graph } from "./graph.ts";
@@ -53,7 +54,13 @@ export async function runSteps(
     console.error(errorMessage(cause));
     return 2;
   }
-  const plan = makePlan(available, options, changed);
+  const record = new PassRecord(join(cachesFolder(), "test-record"));
+  if (options.isSaveDurations) {
+    const names = listSuites(readTree().files, 0).map(({ name }) => name);
+    say(saveDurations(withRecorded(readDurations(), names, (name) => record.read(name))));
+    return 0;
+  }
+  const plan = makePlan(available, options, changed, record);
   if (options.isList) {
     say(listLines(plan, options.minutes * 60).join("\n"));
     return 0;
@@ -83,11 +90,15 @@ async function changedFiles({ form, since, steps }: Options): Promise<Changes["f
   return changes.files;
 }
 
-function makePlan(available: readonly string[], options: Options, changed: Changes["files"]): Plan {
+function makePlan(
+  available: readonly string[],
+  options: Options,
+  changed: Changes["files"],
+  record: PassRecord,
+): Plan {
   const tree = readTree();
   const graph = new Graph(tree, changed === "everything" ? [] : changed);
   const suites = listSuites(tree.files, randomInt(10_000_000, 2_000_000_000));
-  const record = new PassRecord(join(cachesFolder(), "test-record"));
   const evidence: Evidence = {
     changed,
     graph,
@@ -133,7 +144,7 @@ async function runPlan(plan: Plan, signals: Signals): Promise<number> {
   const { results, skips } = await runPhases(selected, budgetSeconds, {
     possible: provided.then(({ possible }) => possible.selected),
     elapsedSeconds,
-    run: (batch, isQuiet) => executor.run(batch, isQuiet, report),
+    run: (batch, isFirstLane) => executor.run(batch, isFirstLane, report),
     say,
     ended,
   }).finally(() => executor.close());

@@ -2,7 +2,7 @@
 // suites in the order of their rank. A suite starts only if it is expected to end without taking
 // time that is promised to a later phase, or to a suite of its lane that ranks before it.
 import type { Selected } from "./select.ts";
-import { PHASES } from "./steps.ts";
+import { PHASES, type Group } from "./steps.ts";
 import type { Suite } from "./suite.ts";
 import type { Skip } from "./tally.ts";
 
@@ -31,6 +31,14 @@ export interface Phase {
   readonly reservedSeconds: number;
 }
 
+/** The steps of a lane, and their expected time. */
+interface Lane {
+  readonly steps: readonly string[];
+  readonly seconds: number;
+}
+
+const EMPTY_LANE: Lane = { steps: [], seconds: 0 };
+
 /** Suites of one step that run in one process. */
 export interface Batch {
   readonly suites: readonly [Selected, ...Selected[]];
@@ -50,11 +58,14 @@ export function* inPhases(
 ): Generator<Phase> {
   for (const [at, phase] of PHASES.entries()) {
     const planned = promise(inSteps(suites(), PHASES.slice(at).flat(2)), secondsLeft());
-    const lanes = phase.map((steps) => inRunningOrder(inSteps(planned, steps)));
-    const later = inSteps(planned, PHASES.slice(at + 1).flat(2));
+    const promised = planned.filter(({ isPromised }) => isPromised);
+    const lanes = lanesOf(phase, promised).map(({ steps }) =>
+      inRunningOrder(inSteps(planned, steps)),
+    );
+    const later = inSteps(promised, PHASES.slice(at + 1).flat(2));
     yield {
       lanes: lanes.filter(({ length }) => length > 0),
-      reservedSeconds: runSeconds(later.filter(({ isPromised }) => isPromised)),
+      reservedSeconds: runSeconds(later),
     };
   }
 }
@@ -156,8 +167,25 @@ function inSteps<One extends Suite>(suites: readonly One[], steps: readonly stri
 
 /** The expected time of a run of these suites. Each phase takes as long as its longest lane. */
 export function runSeconds(suites: readonly Suite[]): number {
-  const secondsOf = (steps: readonly string[]): number => laneSeconds(inSteps(suites, steps));
-  return sum(PHASES.map((lanes) => Math.max(...lanes.map(secondsOf))));
+  return sum(PHASES.map((phase) => Math.max(...lanesOf(phase, suites).map((one) => one.seconds))));
+}
+
+/**
+ * Divides the groups of a phase between two lanes, one for each core of a small machine. The first
+ * group, which has the clusters, is in the first lane. The others go to the shorter lane, longest
+ * first.
+ */
+function lanesOf(groups: readonly Group[], suites: readonly Suite[]): readonly Lane[] {
+  const [first = EMPTY_LANE, ...others] = groups.map((steps): Lane => ({
+    steps,
+    seconds: laneSeconds(inSteps(suites, steps)),
+  }));
+  const lanes: [Lane, Lane] = [first, EMPTY_LANE];
+  for (const { steps, seconds } of others.toSorted((a, b) => b.seconds - a.seconds)) {
+    const at = lanes[0].seconds < lanes[1].seconds ? 0 : 1;
+    lanes[at] = { steps: [...lanes[at].steps, ...steps], seconds: lanes[at].seconds + seconds };
+  }
+  return lanes;
 }
 
 function laneSeconds(lane: readonly Suite[]): number {

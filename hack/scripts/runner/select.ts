@@ -64,7 +64,8 @@ export function selectSuites(
   for (const suite of suites) {
     const { name, step, tier } = suite;
     const entry = evidence.entryOf(suite);
-    const seconds = Math.min(Math.ceil(entry.seconds ?? suite.seconds), EXPECTED_SECONDS_MAX);
+    const secondsMax = Math.max(suite.seconds, EXPECTED_SECONDS_MAX);
+    const seconds = Math.min(Math.ceil(entry.seconds ?? suite.seconds), secondsMax);
     const skip = (reason: string): void => void skips.push({ name, reason });
     const want = (reason: string): void =>
       void always.push({ ...suite, seconds, reason, isRequired: true });

@@ -1,29 +1,35 @@
-// The steps of `npm test`, which `--only` names, and which of them run at the same time.
+// The steps of `npm test`, which `--only` names, and which of them may run at the same time.
+
+const STATIC_STEPS = ["format", "lint", "types", "tidy", "gen"];
 
 /** The steps that need no cluster, no network and no disk of their own. */
-export const CHECK_STEPS: readonly string[] = ["format", "lint", "types", "tidy", "gen", "unit"];
+export const CHECK_STEPS: readonly string[] = [...STATIC_STEPS, "unit"];
+
+/** Steps that run one after the other, because they share files or resources of the machine. */
+export type Group = readonly string[];
 
 /**
- * Phases run one after the other. The lanes of a phase run at the same time, because they share
- * nothing and leave a core free. The steps of a lane run one after the other.
+ * Phases run one after the other. The groups of a phase share nothing, so any two of them may run
+ * at the same time. schedule.ts divides them between two lanes.
  */
-export const PHASES: readonly (readonly (readonly string[])[])[] = [
-  // These need nothing from the machine, and run while the needs of the others are provided.
+export const PHASES: readonly (readonly Group[])[] = [
+  // These use every core and need nothing from the machine, so they run while needs are provided.
   [["unit", "simulation"]],
   [
-    ["data-plane", "mutation"],
-    ["conformance", "integration", "docs"],
-  ],
-  [
     ["e2e"],
-    [
-      // The static checks use every core, so they run while the cluster starts and no test waits.
-      ...["format", "lint", "types", "tidy", "gen"],
-      ...["sim-volume", "sim-odgm", "sim-calls", "sim-s3", "sim-operators"],
-      ...["mutants-volume", "mutants-odgm", "mutants-calls", "mutants"],
-    ],
+    [...STATIC_STEPS, "conformance", "integration", "docs"],
+    ["conformance-data", "spec-edits"],
+    ["sim-volume", "sim-odgm", "sim-calls", "sim-s3", "sim-operators"],
+    ["mutants-volume", "mutants-odgm", "mutants-calls", "mutants-operators"],
   ],
 ];
 
 /** Every step, in order. */
 export const ALL_STEPS: readonly string[] = PHASES.flat(2);
+
+/** The names that released versions gave to steps. `--only` accepts them too. */
+export const STEP_ALIASES: ReadonlyMap<string, string> = new Map([
+  ["data-plane", "conformance-data"],
+  ["mutation", "spec-edits"],
+  ["mutants", "mutants-operators"],
+]);

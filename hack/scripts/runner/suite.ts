@@ -7,13 +7,17 @@ export type Command =
   | { readonly kind: "jest"; readonly project: JestProject; readonly file?: string };
 
 /** A test suite that the runner can select and run. */
-export interface Suite {
+export interface Suite extends DeclaredSuite {
+  /** The expected duration on two cores. It is used until the machine's record has one. */
+  readonly seconds: number;
+}
+
+/** The facts of a suite that are written by hand. */
+export interface DeclaredSuite {
   /** The suite's unique name. For a test file, it is the path without `test/` and `.test.ts`. */
   readonly name: string;
   readonly step: string;
   readonly command: Command;
-  /** The expected duration on two idle cores. It is used until the record has a real one. */
-  readonly seconds: number;
   /**
    * `quick` suites are part of every run, and `ci` ones of every run but the plain `npm test`.
    * `regular` and `long` ones run while they are unproven; `--only` runs the regular ones in any

@@ -1,5 +1,6 @@
 // Everything that `npm test` can run, as suites: the smallest parts that are selected, skipped or
 // remembered. A suite is a static check, a range of seeds, a set of mutants or a test file.
+import { readDurations } from "./durations.ts";
 import {
   E2E_SUITES,
   e2eSuiteOf,
@@ -10,7 +11,7 @@ import {
 } from "./e2e-suites.ts";
 import { simulationSuites } from "./simulations.ts";
 import { STATIC_CHECKS } from "./static-checks.ts";
-import type { Command, Suite } from "./suite.ts";
+import type { Command, DeclaredSuite, Suite } from "./suite.ts";
 import { isWithin } from "./tree.ts";
 
 /** The quick part of conformance. */
@@ -24,13 +25,17 @@ const COMPAT = ["test/conformance/compat"];
 
 const GUARDS_DATA = /^test\/\w+\/(odgm|kv|ost|volumes?|mds|csi|s3|sdk)\//;
 
-/** A test file belongs to the first step that matches. `seconds` is the average of a file. */
+/** A test file belongs to the first step that matches. */
 const FILE_STEPS = [
-  { step: "data-plane", files: /^test\/conformance\/(odgm|gateway|s3)\//, seconds: 16 },
-  { step: "mutation", files: /^test\/conformance\/mutation\//, seconds: 180 },
-  { step: "conformance", files: /^test\/conformance\//, seconds: 8 },
-  { step: "integration", files: /^test\/(integration|guides)\//, seconds: 15 },
+  { step: "conformance-data", files: /^test\/conformance\/(odgm|gateway|s3)\// },
+  { step: "spec-edits", files: /^test\/conformance\/mutation\// },
+  { step: "conformance", files: /^test\/conformance\// },
+  { step: "integration", files: /^test\/(integration|guides)\// },
 ] as const;
+
+/** The expected durations of suites that have never been measured. */
+const NEW_SECONDS = 30;
+const NEW_E2E_SECONDS = 300;
 
 const MUTANT_LISTS = ["volume", "odgm", "calls", "operators"];
 
@@ -52,11 +57,10 @@ const UNUSED_IN_CLUSTERS = [
 
 /** This integration test takes minutes, so it runs among the long e2e suites. */
 const SITES_TEST = "test/integration/sites/three-clusters.test.ts";
-const SITES_SUITE: Suite = {
+const SITES_SUITE: DeclaredSuite = {
   name: nameOf(SITES_TEST),
   step: "e2e",
   command: { kind: "jest", project: "integration", file: SITES_TEST },
-  seconds: 270,
   tier: "long",
   about: [SITES_TEST, "operators/oaas", "workloads/odgm/main.ts", "workloads/gateway/main.ts"],
   system: [...programsOf(e2eSuiteOf("sites")), "hack/cluster"],
@@ -66,6 +70,15 @@ const SITES_SUITE: Suite = {
 
 /** Every suite of a tree with these files. Equally urgent suites get time in this order. */
 export function listSuites(files: readonly string[], firstNewSeed: number): readonly Suite[] {
+  const durations = readDurations();
+  return declareSuites(files, firstNewSeed).map((suite) => ({
+    ...suite,
+    seconds:
+      durations[suite.name]?.seconds ?? (suite.step === "e2e" ? NEW_E2E_SECONDS : NEW_SECONDS),
+  }));
+}
+
+function declareSuites(files: readonly string[], firstNewSeed: number): readonly DeclaredSuite[] {
   const tests = files.filter((file) => file.endsWith(".test.ts") && file !== SITES_TEST);
   const declared = E2E_SUITES.map(({ name }) => `test/e2e/${name}.test.ts`);
   // A file without an entry still runs with `--all`; a unit test asks for the entry.
@@ -73,10 +86,10 @@ export function listSuites(files: readonly string[], firstNewSeed: number): read
     .filter((file) => file.startsWith("test/e2e/") && !declared.includes(file))
     .map(e2eSuiteOf);
   return [
-    ...STATIC_CHECKS.map(({ step, seconds, args }) => always(step, seconds, node(...args))),
-    always("unit", 150, { kind: "jest", project: "unit" }),
+    ...STATIC_CHECKS.map(({ step, args }) => always(step, node(...args))),
+    always("unit", { kind: "jest", project: "unit" }),
     ...simulationSuites(firstNewSeed),
-    { ...always("simulation", 60, { kind: "jest", project: "simulation" }), tier: "ci" },
+    { ...always("simulation", { kind: "jest", project: "simulation" }), tier: "ci" },
     ...tests.flatMap(testFile),
     docsSite(files),
     ...MUTANT_LISTS.map(mutants),
@@ -93,44 +106,42 @@ function nameOf(file: string): string {
   return file.slice("test/".length, -".test.ts".length);
 }
 
-function always(step: string, seconds: number, command: Command): Suite {
-  return { name: step, step, command, seconds, tier: "quick", about: [] };
+function always(step: string, command: Command): DeclaredSuite {
+  return { name: step, step, command, tier: "quick", about: [] };
 }
 
-function testFile(file: string): readonly Suite[] {
+function testFile(file: string): readonly DeclaredSuite[] {
   const found = FILE_STEPS.find(({ files }) => files.test(file));
   if (found === undefined) return [];
-  const { step, seconds } = found;
+  const { step } = found;
   const project = step === "integration" ? "integration" : "conformance";
   const slower = isWithin(file, COMPAT) ? "ci" : "regular";
   const tier = QUICK_CONFORMANCE.includes(file) ? "quick" : slower;
   const command: Command = { kind: "jest", project, file };
   const guardsData = GUARDS_DATA.test(file);
-  return [{ name: nameOf(file), step, command, seconds, tier, about: [file], guardsData }];
+  return [{ name: nameOf(file), step, command, tier, about: [file], guardsData }];
 }
 
 /** The graph leaves Markdown out of folders, so each page is named. */
-function docsSite(files: readonly string[]): Suite {
+function docsSite(files: readonly string[]): DeclaredSuite {
   const program = "hack/docs-site/main.ts";
   const pages = files.filter((file) => file.startsWith("docs/") || file.endsWith(".md"));
   return {
     name: "docs",
     step: "docs",
     command: node(program, "--check"),
-    seconds: 60,
     tier: "regular",
     about: [program, ...pages],
   };
 }
 
 /** The lists name the mutated files and the killing tests by path, so the graph finds both. */
-function mutants(subject: string): Suite {
-  const step = subject === "operators" ? "mutants" : `mutants-${subject}`;
+function mutants(subject: string): DeclaredSuite {
+  const step = `mutants-${subject}`;
   return {
     name: step,
     step,
     command: node("hack/mutants/main.ts", subject),
-    seconds: 180,
     tier: "regular",
     about: [`test/mutants/${subject}`],
     harness: ["hack/mutants"],
@@ -141,14 +152,13 @@ function programsOf({ images }: E2eSuite): readonly string[] {
   return images.map((image) => IMAGE_FOLDERS[image]);
 }
 
-function e2e(suite: E2eSuite): Suite {
+function e2e(suite: E2eSuite): DeclaredSuite {
   const file = `test/e2e/${suite.name}.test.ts`;
   const tier = SHORT_E2E.includes(suite) ? "regular" : "long";
   return {
     name: nameOf(file),
     step: "e2e",
     command: { kind: "jest", project: "e2e", file },
-    seconds: suite.minutes * 60,
     tier: suite === SHORT_E2E[0] ? "quick" : tier,
     about: suite.about,
     system: suite.cluster === "none" ? [] : [...programsOf(suite), ...E2E_HARNESS],

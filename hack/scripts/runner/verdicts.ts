@@ -7,6 +7,8 @@ export interface Verdict {
   readonly failed: number;
   readonly skipped: number;
   readonly seconds: number;
+  /** Measured on Linux only. */
+  readonly cpuSeconds?: number;
 }
 
 /** The verdict of a test file, named by its path below the root. */
