@@ -27,29 +27,29 @@ jobs:
     env:
       OAAS_CACHE_DIR: /tmp/oaas-cache
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version-file: .python-version
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: stable
           cache: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - name: Cache the programs of the cluster
-        uses: actions/cache@v4
+        uses: actions/cache@v6
         with:
           path: ${{ env.OAAS_CACHE_DIR }}/bin
           key: programs-${{ hashFiles('hack/cluster/versions.ts', 'hack/cluster/build/**', 'controllers/runtime/testing/api-server/releases.ts') }}
       - name: Restore the record of passes
         id: record
-        uses: actions/cache/restore@v4
+        uses: actions/cache/restore@v6
         with:
           path: ${{ env.OAAS_CACHE_DIR }}/test-record
           key: record-${{ github.run_id }}-${{ github.run_attempt }}-${{ inputs.label }}
@@ -71,11 +71,11 @@ jobs:
         run: sudo chown -R "$USER" "$OAAS_CACHE_DIR" .
       - name: Save the record, also after a failure
         if: always()
-        uses: actions/cache/save@v4
+        uses: actions/cache/save@v6
         with:
           path: ${{ env.OAAS_CACHE_DIR }}/test-record
           key: ${{ steps.record.outputs.cache-primary-key }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: logs-${{ inputs.label }}
