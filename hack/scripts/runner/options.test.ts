@@ -2,6 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { findChanges, type Changes } from "./changes.ts";
 import { parseOptions, type Options } from "./options.ts";
+import { ALL_STEPS } from "./steps.ts";
 
 const STEPS = ["lint", "types", "unit"];
 const parse = (line: string): Options =>
@@ -19,6 +20,11 @@ describe("the command line", () => {
     { line: "--all --only unit", want: { form: "all", steps: ["unit"], minutes: Infinity } },
   ])("accepts '$line'", ({ line, want }) => {
     expect(parse(line)).toMatchObject(want);
+  });
+
+  it("accepts the names that released versions gave to steps", () => {
+    const { steps } = parseOptions(ALL_STEPS, ["--only=data-plane,mutation,mutants"], () => {});
+    expect(steps).toEqual(["conformance-data", "spec-edits", "mutants-operators"]);
   });
 
   it.each([

@@ -106,9 +106,14 @@ describe("the time budget", () => {
     expect(limits).toEqual([70 + OVERRUN_SECONDS, Infinity]);
   });
 
-  it("counts lanes that run at the same time once", () => {
-    const lanes = [suite("a", "data-plane", 100), suite("b", "integration", 90)];
-    expect(forecast(lanes, 100)).toMatchObject({ seconds: 100, skips: [] });
+  it.each([
+    { steps: { "conformance-data": 100, integration: 90 }, seconds: 100 },
+    { steps: { e2e: 100, "conformance-data": 40, integration: 30, "sim-s3": 30 }, seconds: 100 },
+    { steps: { e2e: 20, "conformance-data": 30, integration: 60, "sim-s3": 10 }, seconds: 60 },
+    { steps: { lint: 50, conformance: 50, integration: 50 }, seconds: 150 },
+  ])("fills both lanes, and keeps a group in one: $steps", ({ steps, seconds }) => {
+    const all = Object.entries(steps).map(([step, time]) => suite(step, step, time));
+    expect(forecast(all, seconds)).toMatchObject({ seconds, skips: [] });
   });
 
   it("puts files of one step into short batches, and reads the clock between them", async () => {
@@ -151,5 +156,5 @@ it("runs unit tests while needs are provided, and then the suites whose needs ar
   expect(started).toEqual(["unit"]);
   resolve(suites.filter(({ name }) => name !== "integration"));
   await outcome;
-  expect(started).toEqual(["unit", "conformance", "lint"]);
+  expect(started).toEqual(["unit", "lint", "conformance"]);
 });

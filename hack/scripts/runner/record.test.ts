@@ -12,7 +12,7 @@ import { PassRecord } from "./record.ts";
 import { selectSuites, type Evidence, type Selection } from "./select.ts";
 import type { Suite } from "./suite.ts";
 
-const PASS = { passed: 3, failed: 0, skipped: 0, seconds: 42 };
+const PASS = { passed: 3, failed: 0, skipped: 0, seconds: 42, cpuSeconds: 7 };
 const tree = { files: ["a.ts"], read: () => Buffer.from("") };
 const graph = new Graph(tree);
 let folder: string;
@@ -45,6 +45,13 @@ it("reuses a pass for the same inputs, and plans with its duration for others", 
   record.add("e2e/a", PASS, "v1", 1);
   expect(select(suites, "v1")).toMatchObject({ selected: [], reused: [{ tests: 3 }] });
   expect(select(suites, "v2")).toMatchObject({ selected: [{ seconds: 42 }], reused: [] });
+});
+
+it("keeps both durations of the last run without a failure", () => {
+  record.add("a", { ...PASS, skipped: 1 }, "v1", 1);
+  record.add("a", { ...PASS, failed: 1, seconds: 1, cpuSeconds: 1 }, "v1", 2);
+  record.add("a", { ...PASS, passed: 0, seconds: 2, cpuSeconds: 2 }, "v1", 3);
+  expect(record.read("a")).toMatchObject({ seconds: 42, cpuSeconds: 7 });
 });
 
 it("reuses a quick suite only in --all", () => {

@@ -58,7 +58,7 @@ describe("a change of one file", () => {
         "mutants-odgm",
         "conformance/odgm/replication/raft",
       ],
-      spares: ["e2e/claim", "e2e/upgrade", "sim-volume", "sim-operators", "mutants"],
+      spares: ["e2e/claim", "e2e/upgrade", "sim-volume", "sim-operators", "mutants-operators"],
     },
     {
       what: "the store",
@@ -208,7 +208,7 @@ describe("the forms", () => {
   });
 
   it("--only runs a whole step although nothing has changed", () => {
-    const { selected } = select("steps", [], ["mutation", "sim-odgm"]);
+    const { selected } = select("steps", [], ["spec-edits", "sim-odgm"]);
     const want = ["sim-odgm/quick", "sim-odgm", "sim-odgm/sites/quick", "sim-odgm/sites"];
     expect(names(selected)).toEqual([...want, "conformance/mutation/mutation"]);
   });
