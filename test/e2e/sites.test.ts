@@ -2,7 +2,7 @@
 // and how to run one step.
 import { afterAll, it } from "@jest/globals";
 
-import { DEADLINE_MS } from "./support/sites/package.ts";
+import { DEADLINE_MS, NAMES } from "./support/sites/package.ts";
 import { Run, type Stage, type Start } from "./support/sites/real/run.ts";
 import { shiftClocks } from "./support/sites/steps/clocks.ts";
 import * as network from "./support/sites/steps/network.ts";
@@ -49,8 +49,7 @@ step("placement: the deployment's fields decide where replicas are", placeReplic
 
 step("idle: every gateway serves a Basic class, also after the idle timeout", idleBasicClass);
 
-// test/integration/sites cuts off and stops each of the three.
-for (const name of ["cloud", "edge-a"]) {
+for (const name of NAMES) {
   step(`cut-${name}: the others serve, and Mst converges`, (at) => at.scenario.cutOff(name));
   step(`power-${name}: the others serve, and take it back`, (at) => at.scenario.stop(name));
 }
