@@ -1,5 +1,5 @@
 // Divides all suites among machines. Each machine computes the division by itself, so it depends
-// only on the tree: on the committed durations, never on a record of passes or on what was selected.
+// only on the tree: on durations.json, never on a record of passes or on what was selected.
 import type { Shard } from "./options.ts";
 import { runSeconds } from "./schedule.ts";
 import type { Suite } from "./suite.ts";
