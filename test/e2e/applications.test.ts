@@ -1,21 +1,12 @@
-// The shop and the chat of examples/, deployed with `oaas deploy` and used through oaas/client
-// while their pods are killed, and a bank in two packages whose sum must not change meanwhile.
-import { join } from "node:path";
-
+// The shop of examples/, deployed with `oaas deploy` and used through oaas/client while its pods
+// are killed, and a bank in two packages whose sum must not change meanwhile.
+//
+// Other suites run beside this one. Every call names its namespace, because they have a package
+// "shop" too. An Issuer has no namespace, so none of them may declare one named "login".
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import {
-  messagesOn,
-  problemOn,
-  signInAtProvider,
-  startSite,
-  submit,
-} from "#test/guides/examples/chat-page.ts";
 import { Example } from "#test/guides/examples/project.ts";
-import { Chromium, CHROMIUM_SKIP_REASON, type Page } from "#test/support/chromium.ts";
-import { startLoginProvider } from "#test/support/login-provider.ts";
 import { start as startOidcProvider } from "#test/support/oidc-provider.ts";
-import { describeOrSkip } from "#test/support/skip.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { connect, type Remote } from "#workloads/sdk/client/index.ts";
 
@@ -26,9 +17,9 @@ import type Order from "../../examples/shop/order.ts";
 
 import type { BankAccount, BankPackage, Transfer } from "./support/bank.ts";
 import { bankPackage, OPENING_CENTS } from "./support/bank.ts";
-import { DATA_PODS, declareLogin, deletePackages, deployExample } from "./support/examples.ts";
-import { killPods, RECOVERY_MS, untilReplicated } from "./support/examples.ts";
-import { condition, eventually, type AnyObject } from "./support/kube.ts";
+import { DATA_PODS, dataPod, declareLogin, deletePackages } from "./support/examples.ts";
+import { deployExample, killAndReplicate, RECOVERY_MS } from "./support/examples.ts";
+import { condition, eventually } from "./support/kube.ts";
 import { hostAddress, openWorld, type World } from "./support/world.ts";
 
 const NAMESPACE = "e2e-applications";
@@ -49,34 +40,12 @@ async function cleanUp(): Promise<void> {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 }
 
-async function copyExample(name: string): Promise<Example> {
-  const example = await Example.copy(name);
-  cleanups.push(() => example.remove());
-  // The nodes have few disks, which the next application needs.
-  await example.edit("oaas.yaml", "replicas: 3", "replicas: 3, deletionPolicy: Delete");
-  return example;
-}
-
-async function declareIssuer(url: string, audience: string): Promise<void> {
-  cleanups.push(await declareLogin(world, url, audience));
-}
-
-async function deploy(example: Example): Promise<void> {
-  cleanups.push(() => deletePackages(world));
-  await deployExample(world, example);
-}
-
-/** Sends SIGKILL to the pods' programs. Returns a function that waits until they are back. */
-async function kill(pods: readonly AnyObject[]): Promise<() => Promise<void>> {
-  const untilBack = await killPods(world, pods);
-  return () => untilBack().then(() => untilReplicated(world));
-}
-
-/** One of the three data pods. Killing each in turn replaces the leader at least once. */
-async function dataPod(ordinal: number): Promise<readonly AnyObject[]> {
-  const pods = await world.kube.list("pods", DATA_PODS);
-  expect(pods).toHaveLength(3);
-  return pods.filter(({ metadata }) => metadata.name.endsWith(`-${ordinal}`));
+/** The nodes have few disks, and only two each of the default size. */
+async function useSmallDisks(shop: Example): Promise<void> {
+  const storage = "storage: { size: 128Mi }";
+  await shop.edit("oaas.yaml", "replicas: 3", "replicas: 3, deletionPolicy: Delete");
+  await shop.edit("oaas.yaml", "  code:", `  ${storage}\n      code:`);
+  await shop.edit("oaas.yaml", "  classes:", `  classes:\n    - { name: Cart, ${storage} }`);
 }
 
 describe("the shop", () => {
@@ -94,8 +63,14 @@ describe("the shop", () => {
     );
     const login = await startOidcProvider({ host, audience: "shop" });
     cleanups.push(() => login.stop());
-    await declareIssuer(login.url, "shop");
-    await deploy(await copyExample("shop"));
+    cleanups.push(await declareLogin(world, login.url, "shop"));
+    const example = await Example.copy("shop");
+    cleanups.push(
+      () => example.remove(),
+      () => deletePackages(world),
+    );
+    await useSmallDisks(example);
+    await deployExample(world, example);
     for (let user = 0; user < 20; user += 1) {
       const token = await login.tokenFor(`user-${user}`, { ttlSeconds: 3600 });
       const { url } = world.gateway;
@@ -110,7 +85,8 @@ describe("the shop", () => {
 
   it("200 payments have 200 keys and 200 rows although class and data pods are killed", async () => {
     const classPods = () => world.kube.list("pods", CLASS_PODS);
-    const victims = [classPods, ...[0, 1, 2].map((ordinal) => () => dataPod(ordinal)), classPods];
+    const dataPods = [0, 1, 2].map((ordinal) => () => dataPod(world, ordinal));
+    const victims = [classPods, ...dataPods, classPods];
     /** The user of each amount; no amount is paid twice. */
     const payers: number[] = [];
     for (const victim of victims) {
@@ -127,7 +103,7 @@ describe("the shop", () => {
         ),
       );
       const killed = Promise.race([charged.promise, paid])
-        .then(async () => await kill(await victim()))
+        .then(async () => await killAndReplicate(world, await victim()))
         .finally(held.resolve);
       const [, untilBack] = await Promise.all([paid, killed]);
       await untilBack();
@@ -263,9 +239,9 @@ describe("the bank", () => {
   it("keeps its sum and charges each transfer once while pods are killed and partitions are added", async () => {
     const killAll = async (selector: string, suffix = ""): Promise<void> => {
       const pods = await world.kube.list("pods", selector);
-      await (
-        await kill(pods.filter(({ metadata }) => metadata.name.endsWith(suffix)))
-      )();
+      const victims = pods.filter(({ metadata }) => metadata.name.endsWith(suffix));
+      const untilBack = await killAndReplicate(world, victims);
+      await untilBack();
     };
     await transferDuring(() => killAll(CLASS_PODS));
     await transferDuring(() => killAll(DATA_PODS, "-0"));
@@ -283,68 +259,4 @@ describe("the bank", () => {
     expect(new Map(charged)).toEqual(receipts);
     process.stderr.write(`bank: ${begun} transfers, ${provider.requests.length} requests\n`);
   }, 1_200_000);
-});
-
-describeOrSkip("the chat in two pages", CHROMIUM_SKIP_REASON, () => {
-  const pages: Page[] = [];
-  const sent: string[] = [];
-
-  beforeAll(async () => {
-    const example = await copyExample("chat");
-    const site = await startSite(example);
-    cleanups.push(() => site.stop());
-    const [host, gateway] = [hostAddress(world), world.gateway.url];
-    const redirectUri = `${site.origin}/`;
-    const login = await startLoginProvider({ clientId: "chat", redirectUri, host });
-    cleanups.push(() => login.stop());
-    await declareIssuer(login.url, "chat");
-    await deploy(example);
-    const oidc = { issuer: login.url, clientId: "chat" };
-    await site.configure({ gateway, namespace: NAMESPACE, oidc });
-    const browser = new Chromium(join(example.folder, ".browser"), [
-      host,
-      new URL(gateway).hostname,
-    ]);
-    cleanups.push(() => browser.close());
-    for (const name of ["alice", "bob"]) {
-      const page = await browser.open(site.origin);
-      await signInAtProvider(page, name);
-      pages.push(page);
-    }
-  }, 900_000);
-
-  afterAll(cleanUp, 600_000);
-
-  /** Each user says something, and both pages then show every message once and in order. */
-  async function talk(topic: string): Promise<void> {
-    for (const [user, speaker] of pages.entries()) {
-      const text = `${user}: ${topic}`;
-      sent.push(text);
-      await submit(speaker, "text", text);
-      for (const page of pages) {
-        expect(await messagesOn(page, sent.length)).toEqual(sent);
-        expect(await problemOn(page)).toBe("");
-      }
-    }
-  }
-
-  it("goes on through a change of the leader", async () => {
-    await talk("hello");
-    for (const ordinal of [0, 1, 2]) {
-      const untilBack = await kill(await dataPod(ordinal));
-      await talk(`data pod ${ordinal} was killed`);
-      await untilBack();
-    }
-  }, 900_000);
-
-  it("goes on through a restart of all gateways", async () => {
-    const { system } = world;
-    const gateways = "app.kubernetes.io/name=gateway";
-    await Promise.all([
-      system.run("delete", "pods", "-l", gateways, "--timeout=120s"),
-      talk("the gateways are restarting"),
-    ]);
-    await system.run("rollout", "status", "deployment/gateway", "--timeout=180s");
-    await talk("the gateways are back");
-  }, 600_000);
 });

@@ -76,6 +76,22 @@ export async function killPods(
   };
 }
 
+/** Like {@link killPods}, but the returned function also waits for all replicas. */
+export async function killAndReplicate(
+  world: World,
+  pods: readonly AnyObject[],
+): Promise<() => Promise<void>> {
+  const untilBack = await killPods(world, pods);
+  return () => untilBack().then(() => untilReplicated(world));
+}
+
+/** One of the three data pods. Killing each in turn replaces the leader at least once. */
+export async function dataPod({ kube }: World, ordinal: number): Promise<readonly AnyObject[]> {
+  const pods = await kube.list("pods", DATA_PODS);
+  assert(pods.length === 3, "there are three data pods");
+  return pods.filter(({ metadata }) => metadata.name.endsWith(`-${ordinal}`));
+}
+
 function containerOf(pod: AnyObject | undefined): { restartCount: number; ready: boolean } {
   const statuses = pod?.status?.["containerStatuses"] as
     | readonly { restartCount: number; ready: boolean }[]
