@@ -41,11 +41,11 @@ step("dns: sites follow the names of the relays to new addresses", network.moveR
 
 step("address: a wrong peerAddress shows in its Environment", network.misaddressRelay);
 
-step("trust: a withdrawn token holds up two new CAs, which then replace the old", rotateTrust);
+step("trust: a withdrawn token holds up two new CAs; replicas are placed as they rotate", (at) =>
+  rotateTrust(at, () => placeReplicas(at)),
+);
 
 step("rules: they apply in every site, and durable calls outlive their site", callUnderRules);
-
-step("placement: the deployment's fields decide where replicas are", placeReplicas);
 
 step("idle: every gateway serves a Basic class, also after the idle timeout", idleBasicClass);
 

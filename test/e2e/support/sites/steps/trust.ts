@@ -18,8 +18,11 @@ const ROTATION_MS = 150_000;
 /**
  * edge-b withdraws the hub's token, so it cannot acknowledge the new CAs of the other two clusters.
  * With a new token, both rotations end, and new connections use the new CAs.
+ *
+ * `meanwhile` runs after the acknowledgements, while only time must pass. It has to repeat calls
+ * that fail, because the shortened rotation may outrun the way of a certificate into a pod.
  */
-export async function rotateTrust(stage: Stage): Promise<void> {
+export async function rotateTrust(stage: Stage, meanwhile: () => Promise<void>): Promise<void> {
   const { bed, scenario } = stage;
   const [hub, away] = [scenario.site("cloud"), scenario.site("edge-b")];
   const rotating = [hub, scenario.site("edge-a")];
@@ -37,6 +40,7 @@ export async function rotateTrust(stage: Stage): Promise<void> {
   await joinSite(bed, hub, away);
   // A CA that signs at its deadline never gets this condition.
   for (const site of rotating) await environmentHas(site, site, { type, status: "True" });
+  await meanwhile();
   for (const [at, site] of rotating.entries()) {
     await until(`the new CA to be the only one of ${site.name}`, async () => {
       const { current, next, previousPem } = await authorityOf(site);
