@@ -9,12 +9,13 @@ import {
 import { runJest } from "./process/jest.ts";
 import {
   areStandalone,
+  E2E_ALIASES,
   needNoCluster,
   sharedImagesOf,
   suitesNamedBy,
 } from "./runner/e2e-suites.ts";
 
-const words = process.argv.slice(2);
+const words = process.argv.slice(2).map((word) => E2E_ALIASES.get(word) ?? word);
 const isHelp = words.includes("--help") || words.includes("-h");
 const isAlone = isHelp || needNoCluster(words);
 if (!isHelp && !areStandalone(words)) await prepareClusterPrograms();

@@ -77,7 +77,6 @@ export const SHORT_E2E: readonly E2eSuite[] = [
     images: [...PLATFORM, ...FUNCTIONS, ...CODE],
     about: [...OPERATOR, ...GRID, "README.md", TUTORIAL],
   },
-  { name: "raft", images: DATA, about: GRID },
   { name: "mst", images: DATA, isNamespaced: true, about: GRID },
   { name: "drift", images: FUNCTIONS, isNamespaced: true, about: OPERATOR },
   { name: "operator", images: FUNCTIONS, about: [...OPERATOR, "hack/operator"] },
@@ -100,13 +99,8 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
     images: DATA,
     about: ["workloads/odgm/convert", "controllers/odgm-collection"],
   },
-  { name: "grid", images: DATA, about: GRID },
+  { name: "grid", images: DATA, about: [...GRID, "docs/runbooks/crowded-replicas.md"] },
   { name: "shared-pods", images: DATA, about: [...GRID, "controllers/opackage"] },
-  {
-    name: "spread",
-    images: DATA,
-    about: ["controllers/odgm-collection", "docs/runbooks/crowded-replicas.md"],
-  },
   { name: "claim", images: VOLUMES, about: [...CLAIMS, "docs/guides/volumes.md"] },
   { name: "stripes", images: VOLUMES, about: CLAIMS },
   {
@@ -177,7 +171,13 @@ const OTHERS: readonly E2eSuite[] = [
   {
     name: "applications",
     images: CODE,
-    about: ["examples/shop", "examples/chat", "workloads/sdk/client", ...CLASSES, ...GRID],
+    isNamespaced: true,
+    about: ["examples/shop", "workloads/sdk/client", ...CLASSES, ...GRID],
+  },
+  {
+    name: "restarts",
+    images: [...CODE, "fn-echo"],
+    about: ["examples/chat", "workloads/sdk/client", "operators/oaas/zero", ...CLASSES, ...GRID],
   },
   {
     name: "live",
@@ -301,6 +301,7 @@ const OTHERS: readonly E2eSuite[] = [
   {
     name: "scale-to-zero",
     images: [...CODE, "fn-echo"],
+    isNamespaced: true,
     about: ["operators/oaas/zero", GATEWAY],
   },
   {
@@ -348,6 +349,12 @@ const OTHERS: readonly E2eSuite[] = [
 
 /** All e2e suites, in order. */
 export const E2E_SUITES: readonly E2eSuite[] = [...SHORT_E2E, ...GUARDING_DATA, ...OTHERS];
+
+/** Names that released versions gave to suites, and the suites that have their checks. */
+export const E2E_ALIASES: ReadonlyMap<string, string> = new Map([
+  ["raft", "grid"],
+  ["spread", "grid"],
+]);
 
 /** The entry of a test file. A file without one depends on every file, and may start any image. */
 export function e2eSuiteOf(file: string): E2eSuite {

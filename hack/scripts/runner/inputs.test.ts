@@ -63,7 +63,7 @@ describe("an edit", () => {
     {
       file: "config/monitoring/dashboards/class.json",
       line: "\n",
-      want: ["upgrade", "spread", "locked-down", "zenoh", "release", "argocd"],
+      want: ["upgrade", "grid", "locked-down", "zenoh", "release", "argocd"],
     },
     // Comments count only for a suite that runs the compiler, as this one does for its package.
     { file: METHOD_RUN, line: "// A comment.\n", want: ["operator"] },
@@ -108,10 +108,10 @@ describe("the inputs of a suite", () => {
     ["integration/sites/three-clusters", "cli/join/commands.ts"],
     ["e2e/sites", "config/optional/relay/deployment.yaml"],
     ["e2e/s3", "config/optional/s3-flags/kustomization.yaml"],
-    ["e2e/raft", "config/gateway/deployment.yaml"],
-    ["e2e/raft", "crds/odgmcollections.oaas.io.yaml"],
+    ["e2e/grid", "config/gateway/deployment.yaml"],
+    ["e2e/grid", "crds/odgmcollections.oaas.io.yaml"],
     ["e2e/claim", "config/csi/node.yaml"],
-    ["e2e/raft", "tsconfig.base.json"],
+    ["e2e/grid", "tsconfig.base.json"],
     ["mutants-volume", "test/simulation/volume/suite.ts"],
     ["e2e/s3", "docs/runbooks/wrong-disk.md"],
     ["e2e/model", "test/e2e/support/model/probe/main.ts"],

@@ -5,6 +5,7 @@ import { discoverImages } from "#hack/images/discover.ts";
 import { SUITES } from "#test/simulation/run/suite.ts";
 
 import {
+  E2E_ALIASES,
   E2E_SUITES,
   IMAGE_FOLDERS,
   needNoCluster,
@@ -51,13 +52,7 @@ describe("a change of one file", () => {
     {
       what: "the Raft core",
       file: "workloads/core/grid/raft/leader.ts",
-      selects: [
-        "e2e/grid",
-        "e2e/raft",
-        "sim-odgm",
-        "mutants-odgm",
-        "conformance/odgm/replication/raft",
-      ],
+      selects: ["e2e/grid", "sim-odgm", "mutants-odgm", "conformance/odgm/replication/raft"],
       spares: ["e2e/claim", "e2e/upgrade", "sim-volume", "sim-operators", "mutants-operators"],
     },
     {
@@ -93,7 +88,7 @@ describe("a change of one file", () => {
     {
       what: "the page of an example",
       file: "examples/chat/page/sign-in.ts",
-      selects: ["e2e/applications", "guides/examples/chat", "guides/examples/projects"],
+      selects: ["e2e/restarts", "guides/examples/chat", "guides/examples/projects"],
       spares: ["e2e/grid", "guides/first-class"],
     },
     {
@@ -265,6 +260,11 @@ describe("the tables", () => {
     expect(E2E_SUITES.map(({ name }) => `test/e2e/${name}.test.ts`).toSorted()).toEqual(files);
   });
 
+  it("lead from the name of a merged suite to one that exists", () => {
+    expect(names(E2E_SUITES)).toEqual(expect.arrayContaining([...E2E_ALIASES.values()]));
+    expect(names(E2E_SUITES).filter((name) => E2E_ALIASES.has(name))).toEqual([]);
+  });
+
   it("have the folder of every image", async () => {
     const found = (await discoverImages(ROOT)).map(({ name, folder }) => [name, folder]);
     expect(IMAGE_FOLDERS).toEqual(Object.fromEntries(found));
@@ -296,7 +296,7 @@ it.each([
 it.each([
   { args: ["quickstart"], has: "fn-echo", lacks: ["csi-driver", "ost", "s3"] },
   { args: ["claim", "s3"], has: "csi-driver", lacks: ["odgm", "s3"] },
-  { args: ["raft", "-t", "dies"], has: "csi-driver", lacks: ["s3"] },
+  { args: ["grid", "-t", "dies"], has: "csi-driver", lacks: ["s3"] },
   { args: ["all"], has: "csi-driver", lacks: ["embedded"] },
   { args: [], has: "runner", lacks: ["embedded"] },
 ])("npm run e2e -- $args loads $has, and none of $lacks", ({ args, has, lacks }) => {

@@ -10,14 +10,14 @@ const BEFORE = [
 ];
 
 it.each([
-  { suite: "raft", pod: `e2e-raft data new,c  ${image("odgm")}`, want: [] },
-  { suite: "raft", pod: `e2e-raft tool ,c  ${image("busybox")}`, want: [] },
-  { suite: "raft", pod: `e2e-raft code new,c  ${image("runner")}`, want: ["runner"] },
-  { suite: "raft", pod: `e2e-raft code ,c ${image("s3")} ${image("odgm")}`, want: ["s3"] },
-  { suite: "raft", pod: `rawstor-system target new,c  ${image("ost")}`, want: ["ost"] },
-  { suite: "raft", pod: `rawstor-csi node-b set,c  ${image("csi-driver")}`, want: [] },
-  { suite: "raft", pod: `default lone ,b  ${image("s3")}`, want: [] },
-  { suite: "raft", pod: `e2e-code code new,c  ${image("runner")}`, want: ["runner"] },
+  { suite: "grid", pod: `e2e-grid data new,c  ${image("odgm")}`, want: [] },
+  { suite: "grid", pod: `e2e-grid tool ,c  ${image("busybox")}`, want: [] },
+  { suite: "grid", pod: `e2e-grid code new,c  ${image("runner")}`, want: ["runner"] },
+  { suite: "grid", pod: `e2e-grid code ,c ${image("s3")} ${image("odgm")}`, want: ["s3"] },
+  { suite: "grid", pod: `rawstor-system target new,c  ${image("ost")}`, want: ["ost"] },
+  { suite: "grid", pod: `rawstor-csi node-b set,c  ${image("csi-driver")}`, want: [] },
+  { suite: "grid", pod: `default lone ,b  ${image("s3")}`, want: [] },
+  { suite: "grid", pod: `e2e-code code new,c  ${image("runner")}`, want: ["runner"] },
   { suite: "mst", pod: `e2e-code code new,c  ${image("runner")}`, want: [] },
   { suite: "mst", pod: `e2e-disaster-drill code new,c  ${image("runner")}`, want: [] },
   { suite: "mst", pod: `e2e-mst code new,c  ${image("runner")}`, want: ["runner"] },

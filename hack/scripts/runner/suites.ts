@@ -55,7 +55,7 @@ const UNUSED_IN_CLUSTERS = [
   "hack/scripts/runner/e2e-suites.ts",
 ];
 
-/** This integration test takes minutes, so it runs among the long e2e suites. */
+/** This integration test starts three control planes, so it runs among the long e2e suites. */
 const SITES_TEST = "test/integration/sites/three-clusters.test.ts";
 const SITES_SUITE: DeclaredSuite = {
   name: nameOf(SITES_TEST),

@@ -62,7 +62,7 @@ it("ends a run with times, grouped skips, failures and the sums", () => {
     ],
     rest: { passed: 0, failed: 1, failures: ["no engine"], skips },
     reused: [
-      { name: "e2e/raft", tests: 3 },
+      { name: "e2e/grid", tests: 3 },
       { name: "e2e/mst", tests: 4 },
     ],
     concerned: ["sim/quick", "e2e/grid"],
