@@ -1,15 +1,23 @@
 // PostgreSQL and `fio --verify` on claims of two copies, an unused volume and a retained one, while
 // targets, drivers, nodes and disks fail. No acknowledged commit or block is missing or wrong at
 // any step, the status reports each loss, and every volume regains all copies afterwards.
+// A line writer joins them for the faults of the driver, and a striped claim for one lost node.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { Commits } from "#test/support/commits.ts";
 
+import { apply, claim, pinnedTo, volumeOf } from "./support/claims.ts";
 import { DATABASE_POD, startDatabase } from "./support/database.ts";
 import { installDriver } from "./support/driver.ts";
 import { killProcess, onNode, renameImage } from "./support/faults.ts";
 import { eventually, waitCondition, type Kube } from "./support/kube.ts";
+import { keepsWriting, podOnClaim } from "./support/line-writer.ts";
 import { openRunbook } from "./support/runbook.ts";
+import {
+  addStripeTargets,
+  expectStripesSurvive,
+  removeStripeTargets,
+} from "./support/striped-claim.ts";
 import { addTargets, removeTargets, wholeVolume, type TargetDisk } from "./support/targets.ts";
 import { nextVerifiedPass, startVerifier, VERIFIER_POD } from "./support/verifier.ts";
 import { openWorld, type World } from "./support/world.ts";
@@ -40,18 +48,19 @@ beforeAll(async () => {
   rawstor = world.kube.in("rawstor-system");
   await installDriver(world.cluster, say);
   await addTargets(world.kube, DISKS);
-  const head = { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorVolume" };
-  const spec = { size: "16Mi", deletionPolicy: "Delete" };
-  await world.kube.apply(JSON.stringify({ ...head, metadata: { name: UNUSED }, spec }));
-  const kept = { ...head, metadata: { name: "retained" }, spec: { size: "16Mi" } };
-  await world.kube.apply(JSON.stringify(kept));
+  const type = "rawstor.io/v1alpha1/RawstorVolume";
+  await apply(world.kube, type, UNUSED, { size: "16Mi", deletionPolicy: "Delete" });
+  await apply(world.kube, type, "retained", { size: "16Mi" });
   retained = (await wholeVolume(world.kube, "retained", MINUTES_3)).metadata.uid;
   await world.kube.run("delete", "rawstorvolume", "retained");
   await startVerifier(world);
   commits = new Commits(await startDatabase(world));
   await commits.start();
   passes = await nextVerifiedPass(world.kube, MINUTES_3);
-  volumes = [UNUSED, ...(await Promise.all(PODS.map(volumeOf)))];
+  volumes = [
+    UNUSED,
+    ...(await Promise.all(PODS.map((pod) => volumeOf(world.kube, `data-${pod}`)))),
+  ];
 }, 1_800_000);
 
 afterAll(async () => {
@@ -63,10 +72,6 @@ afterAll(async () => {
   await removeTargets(world, DISKS);
   await world.dispose();
 }, 400_000);
-
-async function volumeOf(pod: string): Promise<string> {
-  return `pvc-${String((await world.kube.get("pvc", `data-${pod}`))?.metadata.uid)}`;
-}
 
 /**
  * Injects a failure under load, and checks that the database and fio continue without data loss.
@@ -137,7 +142,10 @@ async function loseNode(
     });
     await isMissed(`database-${name}`);
     for (const pod of PODS) {
-      const volume = await world.kube.get("rawstorvolume", await volumeOf(pod));
+      const volume = await world.kube.get(
+        "rawstorvolume",
+        await volumeOf(world.kube, `data-${pod}`),
+      );
       expect(volume?.status?.["node"]).toBe(await nodeOf(pod));
     }
     await meanwhile?.();
@@ -147,6 +155,11 @@ async function loseNode(
   }
   await whole();
   await hasNoMounts(name);
+}
+
+/** The node that stays down until its target is drained. It has a copy of the unused volume. */
+async function lastNode(): Promise<string> {
+  return (await places(UNUSED)).includes("database-node-2") ? "node-2" : "node-1";
 }
 
 /** A dry run of the request that `kubectl drain` makes for the pod of a target. */
@@ -180,32 +193,74 @@ describe("a database and fio on claims of two copies", () => {
     }
   });
 
-  it("go on without an error when the driver dies, and when it is upgraded", async () => {
-    for (const node of new Set(await Promise.all(PODS.map(nodeOf)))) {
+  it("go on without an error when the driver dies or is upgraded, and with a new keeper", async () => {
+    const home = await nodeOf(DATABASE_POD);
+    const nodes = new Set(await Promise.all(PODS.map(nodeOf)));
+    const startLines = (name: string, node: string) =>
+      apply(world.kube, "v1/Pod", name, { ...podOnClaim("lines"), ...pinnedTo(node) });
+    await claim(world.kube, "lines", "32Mi");
+    await startLines("writer", home);
+    await keepsWriting(world.kube, "writer");
+    for (const node of nodes) {
       await lose("driver killed", () => killPod(csi, "app.kubernetes.io/name=csi-node", node));
+      await keepsWriting(world.kube, "writer");
     }
     await lose("driver upgraded", async () => {
       await renameImage(world, `${DRIVER_IMAGE}:dev`, `${DRIVER_IMAGE}:next`);
       await csi.run("set", "image", "daemonset/csi-node", `driver=${DRIVER_IMAGE}:next`);
       await csi.run("rollout", "status", "daemonset/csi-node", "--timeout=240s");
     });
+    await keepsWriting(world.kube, "writer");
+    await lose("keeper replaced", async () => {
+      const keepers = await csi.list("pods", "app.kubernetes.io/name=csi-keeper");
+      const keeper = keepers.find(({ spec }) => spec?.["nodeName"] === home);
+      await csi.run("delete", "pod", String(keeper?.metadata.name), "--timeout=60s");
+    });
+    const { last } = await keepsWriting(world.kube, "writer");
+    await world.kube.run("delete", "pod", "writer", "--timeout=60s");
+    await startLines("successor", home === "node-1" ? "node-2" : "node-1");
+    expect((await keepsWriting(world.kube, "successor")).found).toBeGreaterThan(last);
+    await world.kube.run("delete", "pod/successor", "pvc/lines", "--timeout=90s");
     await whole();
     // PostgreSQL ends at the first failed sync.
     const database = await world.kube.get("pod", DATABASE_POD);
     expect(database?.status?.["containerStatuses"]).toMatchObject([{ restartCount: 0 }]);
   });
 
-  it.each(DISKS)("go on when $nodeName stops and returns", async ({ nodeName }) => {
-    await loseNode(nodeName, "stop");
-  });
-
   it("go on elsewhere when the database's node is cut off and keeps running", async () => {
     await loseNode(await nodeOf(DATABASE_POD), "cut");
   });
 
-  it("hold up evictions only until their copies have left a dead node", async () => {
-    const [name = "", other = ""] = await places(UNUSED);
-    const { nodeName } = DISKS.find((one) => one.name === name) as TargetDisk;
+  // The next three tests stop each node once, so every pod loses its node and every volume a copy.
+  describe("beside a striped claim of three times the largest of its disks", () => {
+    let striped: World;
+
+    beforeAll(async () => {
+      striped = await openWorld("e2e-database-stripes");
+      await addStripeTargets(striped);
+    });
+
+    // The small targets would hold up the evictions below.
+    afterAll(async () => {
+      await removeStripeTargets(striped);
+      await striped.dispose();
+    });
+
+    it("all go on when node-3 stops and returns", async () => {
+      await expectStripesSurvive(striped, "node-3", (meanwhile) =>
+        loseNode("node-3", "stop", meanwhile),
+      );
+    }, 1_200_000);
+  });
+
+  it("go on when a second node stops and returns", async () => {
+    await loseNode((await lastNode()) === "node-2" ? "node-1" : "node-2", "stop");
+  });
+
+  it("hold up evictions only until their copies have left the third node, which is dead", async () => {
+    const nodeName = await lastNode();
+    const name = `database-${nodeName}`;
+    const [other = ""] = (await places(UNUSED)).filter((target) => target !== name);
     await loseNode(nodeName, "stop", async () => {
       await expect(tryEviction(other)).rejects.toThrow("disruption budget");
       // Without a drain, the copies would move only after five minutes.
@@ -218,7 +273,7 @@ describe("a database and fio on claims of two copies", () => {
   }, 900_000);
 
   it("leave a target that is drained", async () => {
-    const [name = ""] = await places(await volumeOf(DATABASE_POD));
+    const [name = ""] = await places(await volumeOf(world.kube, `data-${DATABASE_POD}`));
     await lose(`${name} drained`, async () => {
       await world.kube.patch("osttarget", name, { spec: { maintenance: "Drain" } });
       const isEmpty = { type: "Drained", status: "True" };

@@ -1,119 +1,68 @@
-// Tests a claim from its creation to a pod that writes to its file system, while the driver is
-// killed and replaced. The writer counts only synced data, and exits at the first error.
-import { setTimeout as delay } from "node:timers/promises";
-
+// Claims on healthy nodes: the guide, csi-sanity, and a pod whose claim is mended and grows. That
+// mostly waits, so encryption, NBD, reverts and schedules run beside it, on other disks.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import { BUSYBOX_IMAGE } from "#hack/cluster/engines/local/node-config.ts";
+import { deploySnapshots, removeSnapshots } from "#hack/scripts/deploy/snapshots.ts";
 import { dataPosition } from "#workloads/ost/disk/layout.ts";
 import { mayUseReservedResources } from "#workloads/platform/kernel/index.ts";
 
+import { alongside } from "./support/alongside.ts";
+import { expectRevertAndUndo } from "./support/claim-revert.ts";
+import { apply, applyClass, claim, onlyMapsAreLeft, runOnce, volumeOf } from "./support/claims.ts";
+import { expectSanityPasses } from "./support/csi-sanity.ts";
 import { installDriver } from "./support/driver.ts";
-import { killProcess, onNode } from "./support/faults.ts";
-import { condition, eventually, waitCondition, type Kube } from "./support/kube.ts";
+import { checkEncryptedClaim } from "./support/encrypted-claim.ts";
+import { onNode } from "./support/faults.ts";
+import { condition, eventually, waitCondition } from "./support/kube.ts";
+import { keepsWriting, podOnClaim } from "./support/line-writer.ts";
+import { copyOverNbd } from "./support/nbd-copy.ts";
 import { openGuide, type Runbook } from "./support/runbook.ts";
-import { removeTargets, type TargetDisk } from "./support/targets.ts";
+import { expectScheduledSnapshots } from "./support/snapshot-schedule.ts";
+import { waitBound } from "./support/snapshots.ts";
+import { addTargets, removeTargets, type TargetDisk } from "./support/targets.ts";
 import { openWorld, type World } from "./support/world.ts";
 
 /** The disks that the guide uses. */
 const DISKS: readonly TargetDisk[] = ["node-1", "node-2"].map((nodeName) => {
   return { name: `${nodeName}-disk-1`, nodeName, path: "/var/lib/rawstor/disks/disk-1" };
 });
+/** The disks of the scenarios that run beside the writer. */
+const OTHER_DISKS: readonly TargetDisk[] = ["node-1", "node-2", "node-3"].map((nodeName) => {
+  return { name: `claim-${nodeName}`, nodeName, path: "/var/lib/rawstor/disks/disk-2" };
+});
 const MINUTES_2 = 120_000;
 const MIB = 1 << 20;
 /** The text with which the guide's code blocks begin. */
 const APPLY = "kubectl apply -f - <<EOF\n";
+const XFS = "e2e-claim-xfs";
 const SLEEP = "exec sleep 86400";
-/** One line per acknowledged number; the first failure ends the pod. */
-const WRITE = `
-i=$(wc -l < /data/log 2>/dev/null || echo 0)
-while :; do
-  printf '%08d\\n' "$i" | dd of=/data/log oflag=append conv=notrunc,fsync 2>/tmp/error || {
-    cat /tmp/error; exit 1; }
-  echo "$i"
-  i=$((i + 1))
-  sleep 0.05
-done`;
 
 let world: World;
-let csi: Kube;
 let guide: Runbook;
+
+const say = (line: string): void => void process.stderr.write(`claim: ${line}\n`);
 
 beforeAll(async () => {
   world = await openWorld("e2e-claim");
-  csi = world.kube.in("rawstor-csi");
-  await installDriver(world.cluster, (line) => process.stderr.write(`${line}\n`));
+  await installDriver(world.cluster, say);
   guide = await openGuide("volumes", world.cluster);
   await guide.run(`${APPLY}apiVersion: rawstor.io/v1alpha1`);
 }, 1_800_000);
 
 afterAll(async () => {
   await world.kube.run("delete", "pods,persistentvolumeclaims", "--all", "--timeout=120s");
-  await world.kube.run("delete", "storageclass", "e2e-claim-xfs", "--ignore-not-found");
+  await world.kube.run("delete", "storageclass", XFS, "--ignore-not-found");
   await removeTargets(world, DISKS);
   await world.dispose();
 }, 400_000);
 
-async function applyObject(
-  apiVersion: string,
-  kind: string,
-  name: string,
-  rest: Readonly<Record<string, unknown>>,
-): Promise<void> {
-  await world.kube.apply(JSON.stringify({ apiVersion, kind, metadata: { name }, ...rest }));
+/** Starts a pod on the claim of the same name. Without a script, it writes lines. */
+async function pod(name: string, script?: string): Promise<void> {
+  await apply(world.kube, "v1/Pod", name, { ...podOnClaim(name, script), restartPolicy: "Never" });
 }
 
-async function claim(
-  name: string,
-  { storageClassName = "rawstor", size = "64Mi" } = {},
-): Promise<void> {
-  const resources = { requests: { storage: size } };
-  await applyObject("v1", "PersistentVolumeClaim", name, {
-    spec: { accessModes: ["ReadWriteOnce"], storageClassName, resources },
-  });
-}
-
-async function pod(name: string, script: string, claimName = name): Promise<void> {
-  await applyObject("v1", "Pod", name, {
-    spec: {
-      restartPolicy: "Never",
-      terminationGracePeriodSeconds: 1,
-      containers: [
-        {
-          name: "writer",
-          image: BUSYBOX_IMAGE,
-          command: ["sh", "-c", script],
-          volumeMounts: [{ name: "data", mountPath: "/data" }],
-        },
-      ],
-      volumes: [{ name: "data", persistentVolumeClaim: { claimName } }],
-    },
-  });
-}
-
-/** The last number that the writer had acknowledged; throws if it has ended. */
-async function acknowledged(name: string): Promise<number> {
-  const found = await world.kube.get("pod", name);
-  const phase = String(found?.status?.["phase"]);
-  const said = await world.kube.run("logs", name, "--tail=1");
-  if (phase !== "Running") throw new Error(`${name} is ${phase}: ${said}`);
-  return Number(said);
-}
-
-async function writesOn(name: string): Promise<number> {
-  const before = await acknowledged(name);
-  return await eventually(`${name} to write`, MINUTES_2, async () => {
-    const now = await acknowledged(name);
-    return now > before + 20 ? now : undefined;
-  });
-}
-
-async function driverOf(name: string): Promise<{ readonly pod: string; readonly node: string }> {
-  const node = String((await world.kube.get("pod", name))?.spec?.["nodeName"]);
-  const drivers = await csi.list("pods", "app.kubernetes.io/name=csi-node");
-  const found = drivers.find(({ spec }) => spec?.["nodeName"] === node);
-  if (found === undefined) throw new Error(`no driver on ${node}`);
-  return { pod: found.metadata.name, node };
+async function setWeight(weight: number | null): Promise<void> {
+  for (const { name } of DISKS) await world.kube.patch("osttarget", name, { spec: { weight } });
 }
 
 it("docs/guides/volumes.md leads to a pod with a claim, as it is written", async () => {
@@ -130,37 +79,32 @@ it("docs/guides/volumes.md leads to a pod with a claim, as it is written", async
   await everywhere.run("delete", "pod/app", "pvc/data", "--timeout=60s");
 }, 600_000);
 
-describe("a pod with a claim", () => {
-  it("writes to a mounted file system", async () => {
-    await claim("writer");
-    await pod("writer", WRITE);
-    const isReady = { type: "Ready", status: "True" };
-    await eventually("the pod to run", MINUTES_2, async () =>
-      condition(await world.kube.get("pod", "writer"), isReady.type)?.status === isReady.status
-        ? true
-        : undefined,
-    );
-    expect(await writesOn("writer")).toBeGreaterThan(0);
+it("the driver passes csi-sanity with snapshots and clones", async () => {
+  await onlyMapsAreLeft(world.kube);
+  await expectSanityPasses(world, say);
+}, 1_400_000);
+
+describe("side by side:", () => {
+  let features: World;
+  let schedule: World;
+
+  beforeAll(async () => {
+    features = await openWorld("e2e-claim-features");
+    schedule = await openWorld("e2e-claim-schedule");
+    await claim(world.kube, "writer", "64Mi");
+    await waitBound(world.kube, "writer");
+    // The writer keeps the guide's disks to itself, with their room and their scrubs.
+    await setWeight(0);
+    await Promise.all([addTargets(world.kube, OTHER_DISKS), deploySnapshots(world.cluster, say)]);
+  }, 1_800_000);
+
+  it("a pod writes to a mounted file system", async () => {
+    await pod("writer");
+    await world.kube.run("wait", "pod/writer", "--for=condition=Ready", "--timeout=120s");
+    expect((await keepsWriting(world.kube, "writer")).last).toBeGreaterThan(0);
   }, 400_000);
 
-  it("goes on when the driver is killed", async () => {
-    const { pod: driver, node } = await driverOf("writer");
-    await killProcess({ ...world, kube: csi }, { pod: driver, node, folder: "", claim: "" });
-    await delay(1_000);
-    await writesOn("writer");
-  }, 400_000);
-
-  it("goes on when the driver's pod is replaced, and then the keeper's", async () => {
-    const { pod: driver, node } = await driverOf("writer");
-    await csi.run("delete", "pod", driver, "--timeout=60s");
-    await writesOn("writer");
-    const keepers = await csi.list("pods", "app.kubernetes.io/name=csi-keeper");
-    const keeper = keepers.find(({ spec }) => spec?.["nodeName"] === node);
-    await csi.run("delete", "pod", String(keeper?.metadata.name), "--timeout=60s");
-    await writesOn("writer");
-  }, 500_000);
-
-  it("has a damaged copy mended that it never reads", async () => {
+  it("a damaged copy is mended, although the pod never reads it", async () => {
     const [disk] = DISKS as readonly [TargetDisk];
     await world.kube.patch("osttarget", disk.name, { spec: { scrub: { intervalSeconds: 2 } } });
     await eventually("a scrub", MINUTES_2, async () => {
@@ -168,30 +112,24 @@ describe("a pod with a claim", () => {
     });
     await untilRedundant();
     await rotsAndIsMended(disk);
-    await writesOn("writer");
+    await keepsWriting(world.kube, "writer");
   }, 500_000);
 
-  it("finds every acknowledged line on another node", async () => {
-    const last = await acknowledged("writer");
+  it("the next pod finds every acknowledged line on another node", async () => {
+    const { last } = await keepsWriting(world.kube, "writer");
     await world.kube.run("delete", "pod", "writer", "--timeout=60s");
     const check = `awk '$1 != sprintf("%08d", NR - 1) { exit 1 } END { print NR }' /data/log`;
-    await pod("reader", check, "writer");
-    await eventually("the reader to end", MINUTES_2, async () => {
-      const phase = (await world.kube.get("pod", "reader"))?.status?.["phase"];
-      return phase === "Succeeded" || phase === "Failed" ? true : undefined;
-    });
-    const lines = Number(await world.kube.run("logs", "reader"));
+    const lines = Number(await runOnce(world.kube, "reader", podOnClaim("writer", check)));
     expect(lines).toBeGreaterThan(last);
     await world.kube.run("delete", "pod", "reader", "--timeout=60s");
   }, 500_000);
 
-  it("has a damaged copy mended while no pod uses it", async () => {
+  it("a damaged copy is mended while no pod uses it", async () => {
     await rotsAndIsMended(DISKS[0] as TargetDisk);
   }, 400_000);
 
-  it("is a RawstorVolume beside its claim, and grows with it while no pod uses it", async () => {
-    const claimed = await world.kube.get("pvc", "writer");
-    const name = `pvc-${String(claimed?.metadata.uid)}`;
+  it("a claim has a RawstorVolume, which grows with it while no pod uses it", async () => {
+    const name = await volumeOf(world.kube, "writer");
     await enlarge("writer", "128Mi");
     const volume = await eventually("the volume to grow", MINUTES_2, async () => {
       const found = await world.kube.get("rawstorvolume", name);
@@ -203,7 +141,7 @@ describe("a pod with a claim", () => {
     await hasGrown("writer", 128);
   }, 500_000);
 
-  it("grows while a pod uses it, with ext4 where the nodes let it, else for the next pod", async () => {
+  it("ext4 grows under its pod where the nodes let it, else for the next pod", async () => {
     await enlarge("writer", "192Mi");
     if (!mayUseReservedResources()) {
       await eventually("the reason that it waits", MINUTES_2, async () => {
@@ -218,14 +156,34 @@ describe("a pod with a claim", () => {
     await world.kube.run("delete", "pod,pvc", "writer", "--timeout=60s");
   }, 500_000);
 
-  it("grows while a pod uses it, with XFS", async () => {
-    await applyObject("storage.k8s.io/v1", "StorageClass", "e2e-claim-xfs", {
-      provisioner: "csi.rawstor.io",
-      parameters: { copies: "1", "csi.storage.k8s.io/fstype": "xfs" },
-      allowVolumeExpansion: true,
-      volumeBindingMode: "WaitForFirstConsumer",
-    });
-    await claim("large", { storageClassName: "e2e-claim-xfs", size: "320Mi" });
+  alongside({
+    "the targets hold no plaintext of an encrypted claim": () =>
+      checkEncryptedClaim(features, OTHER_DISKS),
+    "qemu-img copies and compares a volume over NBD": () => copyOverNbd(features),
+    "a claim is reverted to a snapshot from before its growth, and that is undone": () =>
+      expectRevertAndUndo(features.kube, say),
+  });
+
+  alongside({
+    "a schedule takes and prunes snapshots, which outlive their claim": () =>
+      expectScheduledSnapshots(schedule.kube),
+  });
+
+  afterAll(async () => {
+    await setWeight(null);
+    for (const one of [features, schedule]) {
+      await one.kube.run("delete", "statefulsets,pvc,volumesnapshots", "--all", "--timeout=120s");
+      await one.dispose();
+    }
+    await removeTargets(world, OTHER_DISKS);
+    await removeSnapshots(world.cluster);
+  });
+});
+
+describe("a claim of XFS", () => {
+  it("grows while a pod uses it", async () => {
+    await applyClass(world.kube, XFS, { copies: "1", "csi.storage.k8s.io/fstype": "xfs" });
+    await claim(world.kube, "large", "320Mi", { storageClassName: XFS });
     await pod("large", SLEEP);
     await hasGrown("large", 320);
     await enlarge("large", "400Mi");
@@ -233,7 +191,7 @@ describe("a pod with a claim", () => {
   }, 500_000);
 
   it("waits for room before it is made, and says so", async () => {
-    await claim("huge", { storageClassName: "e2e-claim-xfs", size: "100Gi" });
+    await claim(world.kube, "huge", "100Gi", { storageClassName: XFS });
     await pod("huge", SLEEP);
     await eventually("the reason", MINUTES_2, async () => {
       const message = condition(await world.kube.get("pod", "huge"), "PodScheduled")?.message;
@@ -245,7 +203,7 @@ describe("a pod with a claim", () => {
 
 /** The volume of the claim `writer`, once it is redundant. */
 async function untilRedundant() {
-  const name = `pvc-${String((await world.kube.get("pvc", "writer"))?.metadata.uid)}`;
+  const name = await volumeOf(world.kube, "writer");
   const want = { type: "Redundant", status: "True" };
   return await waitCondition(world.kube, { kind: "rawstorvolume", name }, want, 180_000);
 }

@@ -3,8 +3,17 @@
 // read-only while a copy lives, and status is true at each step.
 import { setTimeout as delay } from "node:timers/promises";
 
-import { afterAll, beforeAll, expect, it } from "@jest/globals";
+import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
+import {
+  apply,
+  claim,
+  onlyMapsAreLeft,
+  outputOf,
+  pinnedTo,
+  runOnce,
+  volumeOf,
+} from "./support/claims.ts";
 import { installDriver } from "./support/driver.ts";
 import { fillDisk, freeDisk, onNode } from "./support/faults.ts";
 import { condition, eventually, waitCondition, type AnyObject, type Kube } from "./support/kube.ts";
@@ -39,30 +48,6 @@ afterAll(async () => {
   await world.dispose();
 }, 500_000);
 
-async function apply(where: Kube, type: string, name: string, spec: object): Promise<void> {
-  const at = type.lastIndexOf("/");
-  const head = { apiVersion: type.slice(0, at), kind: type.slice(at + 1) };
-  await where.apply(JSON.stringify({ ...head, metadata: { name }, spec }));
-}
-
-async function claim(where: Kube, name: string, storage: string, more: object = {}): Promise<void> {
-  const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage } } };
-  await apply(where, "v1/PersistentVolumeClaim", name, {
-    ...spec,
-    storageClassName: "rawstor",
-    ...more,
-  });
-}
-
-/** The name of a claim's RawstorVolume, which is also that of its PersistentVolume. */
-async function volumeOf(where: Kube, claimName: string): Promise<string> {
-  return `pvc-${String((await where.get("pvc", claimName))?.metadata.uid)}`;
-}
-
-function pinnedTo(node: string): object {
-  return { nodeSelector: { "kubernetes.io/hostname": node } };
-}
-
 function workload(app: string, pod: object): object {
   const template = { metadata: { labels: { app } }, spec: pod };
   return { replicas: 1, selector: { matchLabels: { app } }, template };
@@ -88,57 +73,6 @@ async function hasEvent(where: Kube, about: string, text: RegExp): Promise<void>
   const isThere = async () => (text.test(await events()) ? true : undefined);
   await eventually(`an Event of ${about} with ${text.source}`, MINUTES_3, isThere, events);
 }
-
-/** Waits until the pod has succeeded, and returns its output. */
-async function outputOf(where: Kube, pod: string): Promise<string> {
-  const phase = await eventually(
-    `${pod} to end`,
-    MINUTES_3,
-    async () => {
-      const now = (await where.get("pod", pod))?.status?.["phase"];
-      return now === "Succeeded" || now === "Failed" ? now : undefined;
-    },
-    () => where.run("describe", "pod", pod),
-  );
-  const output = await where.run("logs", pod);
-  expect({ phase, output }).toMatchObject({ phase: "Succeeded" });
-  return output;
-}
-
-async function runOnce(where: Kube, name: string, pod: object): Promise<string> {
-  await apply(where, "v1/Pod", name, { ...pod, restartPolicy: "Never" });
-  return await outputOf(where, name);
-}
-
-async function noMapsAreLeft(): Promise<void> {
-  await eventually("the data of deleted claims to go", MINUTES_3, async () =>
-    (await kube.list("rawstormaps")).length === 0 ? true : undefined,
-  );
-}
-
-it("a rolling update onto another node waits, and the old pod keeps serving", async () => {
-  await claim(kube, "web", "32Mi");
-  const on = (node: string) => workload("web", { ...podOnClaim("web"), ...pinnedTo(node) });
-  await apply(kube, "apps/v1/Deployment", "web", on("node-1"));
-  const old = await podOn("web", "node-1");
-  await keepsWriting(kube, old);
-  const volume = await volumeOf(kube, "web");
-
-  await apply(kube, "apps/v1/Deployment", "web", on("node-2"));
-  await hasEvent(kube, await podOn("web", "node-2"), /node-1.*strategy: Recreate/);
-  await keepsWriting(kube, old);
-  await isAttachedTo(volume, "node-1");
-  await kube.run("rollout", "undo", "deployment/web");
-  await kube.run("rollout", "status", "deployment/web", "--timeout=120s");
-  const { last } = await keepsWriting(kube, old);
-
-  const strategy = { type: "Recreate", rollingUpdate: null };
-  await kube.patch("deployment", "web", { spec: { strategy, ...on("node-2") } });
-  const { found } = await keepsWriting(kube, await podOn("web", "node-2"));
-  expect(found).toBeGreaterThan(last);
-  await isAttachedTo(volume, "node-2");
-  await kube.run("delete", "deployment/web", "pvc/web", "--timeout=90s");
-});
 
 it("each Job of a chain reads what its predecessor on another node wrote without a sync", async () => {
   await claim(kube, "chain", "128Mi");
@@ -209,90 +143,127 @@ it("eight claims are mounted at once, and unmounted at once for another node", a
   expect(written.trim().split("\n")).toHaveLength(names.length);
   expect(await runOnce(kube, "many-read", pod("md5sum /data/*/f", "node-3"))).toBe(written);
   await kube.run("delete", "pods,persistentvolumeclaims", "--all", "--timeout=120s");
-  await noMapsAreLeft();
+  await onlyMapsAreLeft(kube);
 });
 
-it("the data of a claim outlives its RawstorVolume and, with Retain, its namespace", async () => {
-  const kept = kube.in(KEPT_NAMESPACE);
-  await kube.run("create", "namespace", KEPT_NAMESPACE);
-  await claim(kept, "retained", "16Mi");
-  await claim(kept, "deleted", "16Mi");
-  await runOnce(kept, "write", podOnClaim("retained", "echo precious >/data/note"));
-  const volume = await volumeOf(kept, "retained");
-  const volumeId = (await wholeVolume(kept, volume, MINUTES_3)).status?.["volumeId"];
-  await wholeVolume(kept, await volumeOf(kept, "deleted"), MINUTES_3);
+// The cut ends by its timer. Three tests that need only the nodes with disks use the time. The full
+// disk comes first, so that it has room again when the node's I/O resumes.
+describe("while node-3 is cut off for three minutes,", () => {
+  let lastBeforeCut: number;
+  let cutVolume: string;
+  let cutId: unknown;
+  let healed: Promise<void> | undefined;
 
-  await kept.run("delete", "rawstorvolume", volume, "--wait=false");
-  expect(await runOnce(kept, "read", podOnClaim("retained", "cat /data/note"))).toBe("precious\n");
-
-  await kube.patch("pv", volume, { spec: { persistentVolumeReclaimPolicy: "Retain" } });
-  await kube.run("delete", "namespace", KEPT_NAMESPACE, "--timeout=180s");
-  await eventually("only the retained data to be left", MINUTES_3, async () => {
-    const names = (await kube.list("rawstormaps")).map(({ metadata }) => metadata.name);
-    return names.join() === volumeId ? true : undefined;
+  beforeAll(async () => {
+    await claim(kube, "cut", "32Mi");
+    await apply(kube, "v1/Pod", "cut", { ...podOnClaim("cut"), ...pinnedTo("node-3") });
+    lastBeforeCut = (await keepsWriting(kube, "cut")).last;
+    cutVolume = await volumeOf(kube, "cut");
+    cutId = (await wholeVolume(kube, cutVolume, MINUTES_3)).status?.["volumeId"];
+    const node = world.cluster.node("node-3");
+    await node.cut();
+    healed = delay(MINUTES_3).then(() => node.heal());
+    // The last test reports a failure.
+    healed.catch(() => undefined);
   });
 
-  // An administrator frees the Released PersistentVolume for a new claim.
-  await kube.patch("pv", volume, { spec: { claimRef: null } });
-  await claim(kube, "again", "16Mi", { volumeName: volume });
-  expect(await runOnce(kube, "again", podOnClaim("again", "cat /data/note"))).toBe("precious\n");
-  await kube.patch("pv", volume, { spec: { persistentVolumeReclaimPolicy: "Delete" } });
-  await kube.run("delete", "pod/again", "pvc/again", "--timeout=90s");
-  await noMapsAreLeft();
-});
+  afterAll(() => healed);
 
-it("a full disk shows in status, and the file system goes on with the other copy", async () => {
-  const [{ name, nodeName, path }] = DISKS as readonly [TargetDisk];
-  const disk = { node: nodeName, folder: path, pod: "", claim: "" };
-  await claim(kube, "full", "64Mi");
-  await apply(kube, "v1/Pod", "full", podOnClaim("full"));
-  await keepsWriting(kube, "full");
-  const volume = await volumeOf(kube, "full");
-  const inPod = (script: string) => kube.run("exec", "full", "--", "sh", "-ec", script);
-  await fillDisk(world, disk, 100);
-  try {
-    const sum = await inPod("head -c 24m /dev/urandom | tee /data/blob | md5sum; sync /data/blob");
-    const isFull = { type: "DiskFull", status: "True" };
-    await waitCondition(kube, { kind: "osttarget", name }, isFull, MINUTES_3);
-    await waitCondition(kube, { kind: "rawstorvolume", name: volume }, isFull, MINUTES_3);
-    await hasEvent(kube.in("default"), name, /Warning +StorageFull/);
-    say(`\n${await kube.run("get", "osttargets,rawstorvolumes", "-o", "wide")}`);
-    await keepsWriting(kube, "full");
-    expect(await inPod("dd if=/data/blob iflag=direct bs=1M 2>/dev/null | md5sum")).toBe(sum);
-  } finally {
-    await freeDisk(world, disk);
-  }
-  await wholeVolume(kube, volume, MINUTES_3);
-  await keepsWriting(kube, "full");
-  await kube.run("delete", "pod/full", "pvc/full", "--timeout=90s");
-});
-
-it("I/O waits through a cut of three minutes, and goes on without an error", async () => {
-  await claim(kube, "cut", "32Mi");
-  await apply(kube, "v1/Pod", "cut", { ...podOnClaim("cut"), ...pinnedTo("node-3") });
-  const before = await keepsWriting(kube, "cut");
-  const volume = await volumeOf(kube, "cut");
-  const node = world.cluster.node("node-3");
-  await node.cut();
-  try {
-    const cutIsOver = delay(MINUTES_3);
+  it("the status of its volume names the node", async () => {
     const isDown = { type: "Ready", status: "False" };
-    const seen = await waitCondition(
-      kube,
-      { kind: "rawstorvolume", name: volume },
-      isDown,
-      MINUTES_3,
-    );
+    const volume = { kind: "rawstorvolume", name: cutVolume };
+    const seen = await waitCondition(kube, volume, isDown, MINUTES_3);
     expect(condition(seen, "Ready")?.message).toContain("node-3");
-    await cutIsOver;
-  } finally {
-    await node.heal();
-  }
-  expect((await keepsWriting(kube, "cut")).last).toBeGreaterThan(before.last);
-  const mounts = await kube.run("exec", "cut", "--", "cat", "/proc/mounts");
-  expect(mounts).toMatch(/ \/data ext4 rw,/);
-  await isAttachedTo(volume, "node-3");
-  await kube.run("delete", "pod/cut", "pvc/cut", "--timeout=90s");
+    // From now on the scheduler avoids the node.
+    await kube.run("wait", "node/node-3", "--for=condition=Ready=Unknown", "--timeout=120s");
+  });
+
+  it("a full disk shows in status, and the file system goes on with the other copy", async () => {
+    const [{ name, nodeName, path }] = DISKS as readonly [TargetDisk];
+    const disk = { node: nodeName, folder: path, pod: "", claim: "" };
+    await claim(kube, "full", "64Mi");
+    await apply(kube, "v1/Pod", "full", podOnClaim("full"));
+    await keepsWriting(kube, "full");
+    const volume = await volumeOf(kube, "full");
+    const inPod = (script: string) => kube.run("exec", "full", "--", "sh", "-ec", script);
+    await fillDisk(world, disk, 100);
+    try {
+      const write = "head -c 24m /dev/urandom | tee /data/blob | md5sum; sync /data/blob";
+      const sum = await inPod(write);
+      const isFull = { type: "DiskFull", status: "True" };
+      await waitCondition(kube, { kind: "osttarget", name }, isFull, MINUTES_3);
+      await waitCondition(kube, { kind: "rawstorvolume", name: volume }, isFull, MINUTES_3);
+      await hasEvent(kube.in("default"), name, /Warning +StorageFull/);
+      say(`\n${await kube.run("get", "osttargets,rawstorvolumes", "-o", "wide")}`);
+      await keepsWriting(kube, "full");
+      expect(await inPod("dd if=/data/blob iflag=direct bs=1M 2>/dev/null | md5sum")).toBe(sum);
+    } finally {
+      await freeDisk(world, disk);
+    }
+    await wholeVolume(kube, volume, MINUTES_3);
+    await keepsWriting(kube, "full");
+    await kube.run("delete", "pod/full", "pvc/full", "--timeout=90s");
+  });
+
+  it("a rolling update onto another node waits, and the old pod keeps serving", async () => {
+    await claim(kube, "web", "32Mi");
+    const on = (node: string) => workload("web", { ...podOnClaim("web"), ...pinnedTo(node) });
+    await apply(kube, "apps/v1/Deployment", "web", on("node-1"));
+    const old = await podOn("web", "node-1");
+    await keepsWriting(kube, old);
+    const volume = await volumeOf(kube, "web");
+
+    await apply(kube, "apps/v1/Deployment", "web", on("node-2"));
+    await hasEvent(kube, await podOn("web", "node-2"), /node-1.*strategy: Recreate/);
+    await keepsWriting(kube, old);
+    await isAttachedTo(volume, "node-1");
+    await kube.run("rollout", "undo", "deployment/web");
+    await kube.run("rollout", "status", "deployment/web", "--timeout=120s");
+    const { last } = await keepsWriting(kube, old);
+
+    const strategy = { type: "Recreate", rollingUpdate: null };
+    await kube.patch("deployment", "web", { spec: { strategy, ...on("node-2") } });
+    const { found } = await keepsWriting(kube, await podOn("web", "node-2"));
+    expect(found).toBeGreaterThan(last);
+    await isAttachedTo(volume, "node-2");
+    await kube.run("delete", "deployment/web", "pvc/web", "--timeout=90s");
+  });
+
+  it("the data of a claim outlives its RawstorVolume and, with Retain, its namespace", async () => {
+    const kept = kube.in(KEPT_NAMESPACE);
+    await kube.run("create", "namespace", KEPT_NAMESPACE);
+    await claim(kept, "retained", "16Mi");
+    await claim(kept, "deleted", "16Mi");
+    await runOnce(kept, "write", podOnClaim("retained", "echo precious >/data/note"));
+    const volume = await volumeOf(kept, "retained");
+    const volumeId = (await wholeVolume(kept, volume, MINUTES_3)).status?.["volumeId"];
+    await wholeVolume(kept, await volumeOf(kept, "deleted"), MINUTES_3);
+
+    await kept.run("delete", "rawstorvolume", volume, "--wait=false");
+    const note = await runOnce(kept, "read", podOnClaim("retained", "cat /data/note"));
+    expect(note).toBe("precious\n");
+
+    await kube.patch("pv", volume, { spec: { persistentVolumeReclaimPolicy: "Retain" } });
+    await kube.run("delete", "namespace", KEPT_NAMESPACE, "--timeout=180s");
+    await onlyMapsAreLeft(kube, volumeId, cutId);
+
+    // An administrator frees the Released PersistentVolume for a new claim.
+    await kube.patch("pv", volume, { spec: { claimRef: null } });
+    await claim(kube, "again", "16Mi", { volumeName: volume });
+    expect(await runOnce(kube, "again", podOnClaim("again", "cat /data/note"))).toBe("precious\n");
+    await kube.patch("pv", volume, { spec: { persistentVolumeReclaimPolicy: "Delete" } });
+    await kube.run("delete", "pod/again", "pvc/again", "--timeout=90s");
+    await onlyMapsAreLeft(kube, cutId);
+  });
+
+  it("its I/O waits, and goes on afterwards without an error", async () => {
+    await healed;
+    expect((await keepsWriting(kube, "cut")).last).toBeGreaterThan(lastBeforeCut);
+    const mounts = await kube.run("exec", "cut", "--", "cat", "/proc/mounts");
+    expect(mounts).toMatch(/ \/data ext4 rw,/);
+    await isAttachedTo(cutVolume, "node-3");
+    await kube.run("delete", "pod/cut", "pvc/cut", "--timeout=90s");
+  });
 });
 
 it("a StatefulSet's pod leaves a dead node without an administrator", async () => {
@@ -327,7 +298,7 @@ it("a StatefulSet's pod leaves a dead node without an administrator", async () =
   await wholeVolume(kube, volume, MINUTES_3);
   await keepsWriting(kube, "db-0");
   await kube.run("delete", "statefulset/db", "pvc/db", "--timeout=90s");
-  await noMapsAreLeft();
+  await onlyMapsAreLeft(kube);
   for (const name of world.cluster.nodes) {
     expect(await onNode(world, name, "cat", "/proc/mounts")).not.toMatch(/kubernetes\.io[~/]csi/);
   }

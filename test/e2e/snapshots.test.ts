@@ -1,6 +1,7 @@
 // Snapshots of PostgreSQL under load, through the real external-snapshotter, while one target dies
 // and another is drained. Each kept snapshot, a clone and a backup made with restic become
-// databases that hold every commit from before them and none from after them.
+// databases that hold every commit from before them and none from after them. Meanwhile, claims
+// and snapshots that two small targets have refused for lack of space are deleted.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
@@ -9,12 +10,19 @@ import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { deploySnapshots, removeSnapshots } from "#hack/scripts/deploy/snapshots.ts";
 import { Commits, type DatabaseCopy } from "#test/support/commits.ts";
 
-import { claimOf, claimUser, type DataSource } from "./support/claim-user.ts";
+import { alongside } from "./support/alongside.ts";
+import { claimOf, type DataSource } from "./support/claim-user.ts";
 import { DATABASE_POD, prepareDatabases } from "./support/database.ts";
 import { installDriver } from "./support/driver.ts";
 import { killProcess, onNode } from "./support/faults.ts";
+import {
+  abandonRestoreAndClone,
+  claimSelectedTargets,
+  deleteEverything,
+  requestRefusedSnapshots,
+  SELECTING_CLASS,
+} from "./support/full-disks.ts";
 import { eventually, waitCondition, type Kube } from "./support/kube.ts";
-import { expectScheduledSnapshots } from "./support/snapshot-schedule.ts";
 import {
   fromSnapshot,
   moveClaim,
@@ -44,6 +52,15 @@ const OUTSIDE = { nodeName: "node-1", path: "/var/lib/e2e-snapshots" };
 const DISKS: readonly TargetDisk[] = ["node-1", "node-2", "node-3"].map((nodeName) => {
   return { name: `snapshots-${nodeName}`, nodeName, path: "/var/lib/rawstor/disks/disk-1" };
 });
+/**
+ * The targets that fill up. Their claims select them by a label, and every other claim of this file
+ * is too large for them.
+ */
+const SMALL_DISKS: readonly TargetDisk[] = ["node-1", "node-2"].map((nodeName) => {
+  const path = "/var/lib/rawstor/disks/disk-2";
+  return { name: `full-disks-${nodeName}`, nodeName, path, capacity: "64Mi" };
+});
+const REFUSED = { snapshots: "e2e-snapshots-refused", restores: "e2e-snapshots-abandoned" };
 
 type Moment = Omit<DatabaseCopy, "address">;
 
@@ -63,9 +80,10 @@ beforeAll(async () => {
   backups = world.kube.in("e2e-snapshots-backups");
   await backups.run("delete", "namespace", backups.namespace, "--ignore-not-found");
   await backups.run("create", "namespace", backups.namespace);
+  for (const name of Object.values(REFUSED)) await openWorld(name);
   await removeSnapshots(world.cluster);
   await installDriver(world.cluster, say);
-  await addTargets(world.kube, DISKS);
+  await addTargets(world.kube, [...DISKS, ...SMALL_DISKS]);
   for (const [type, name] of Object.entries(SINGLE)) {
     const head = { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name } };
     const parameters = { copies: "1", "csi.storage.k8s.io/fstype": type };
@@ -91,9 +109,12 @@ afterAll(async () => {
   for (const kube of [backups, world.kube])
     await kube.run("delete", kinds, "--all", "--timeout=120s");
   await backups.run("delete", "namespace", backups.namespace, "--wait=false");
-  await world.kube.run("delete", "storageclass", ...Object.values(SINGLE), "--ignore-not-found");
+  const refused = Object.values(REFUSED);
+  await world.kube.run("delete", "namespace", ...refused, "--ignore-not-found", "--timeout=120s");
+  const classes = [...Object.values(SINGLE), SELECTING_CLASS];
+  await world.kube.run("delete", "storageclass", ...classes, "--ignore-not-found");
   await onNode(world, OUTSIDE.nodeName, "rm", "-rf", OUTSIDE.path);
-  await removeTargets(world, DISKS);
+  await removeTargets(world, [...DISKS, ...SMALL_DISKS]);
   await removeSnapshots(world.cluster);
   await world.dispose();
 }, 600_000);
@@ -165,18 +186,18 @@ async function controllerRestarts(): Promise<readonly unknown[]> {
     .map(({ containerID, ready }) => ({ containerID, ready }));
 }
 
-describe("snapshots of a database under load", () => {
-  it("work once the CRDs come, without a restart of the driver", async () => {
-    const before = await controllerRestarts();
-    expect(before).toMatchObject([{ ready: true }, { ready: true }]);
-    await deploySnapshots(world.cluster, say);
-    await snapshotAndPrune("snapshot-0");
-    expect(await controllerRestarts()).toEqual(before);
-    const { status } = (await world.kube.get("volumesnapshot", "snapshot-0")) ?? {};
-    expect(status?.["restoreSize"]).toBe(SIZE);
-  }, 900_000);
+it("snapshots work once the CRDs come, without a restart of the driver", async () => {
+  const before = await controllerRestarts();
+  expect(before).toMatchObject([{ ready: true }, { ready: true }]);
+  await deploySnapshots(world.cluster, say);
+  await snapshotAndPrune("snapshot-0");
+  expect(await controllerRestarts()).toEqual(before);
+  const { status } = (await world.kube.get("volumesnapshot", "snapshot-0")) ?? {};
+  expect(status?.["restoreSize"]).toBe(SIZE);
+}, 900_000);
 
-  it("are taken and deleted while one target dies and another is drained", async () => {
+describe("under the load of a database, and on full disks beside it,", () => {
+  it("snapshots are taken and deleted while one target dies and another is drained", async () => {
     const first = await currentTargets();
     const faults = { areOver: false };
     const snapshots = async (): Promise<void> => {
@@ -197,7 +218,7 @@ describe("snapshots of a database under load", () => {
     say(`\n${await world.kube.run("get", "rawstor,volumesnapshots", "-A")}`);
   }, 600_000);
 
-  it("each restore to the database of their moment, from the rebuilt copy alone", async () => {
+  it("each snapshot restores to the database of its moment, from the rebuilt copy alone", async () => {
     // The copy that was killed would otherwise serve the reads.
     const [oldest = ""] = await currentTargets();
     await world.kube.patch("osttarget", oldest, { spec: { maintenance: "Drain" } });
@@ -220,7 +241,7 @@ describe("snapshots of a database under load", () => {
     expect(await commits.differences()).toEqual([]);
   }, 400_000);
 
-  it("outlive their claim", async () => {
+  it("snapshots outlive their claim", async () => {
     await commits.stop();
     await world.kube.run("delete", "statefulset/database", `pvc/${CLAIM}`, "--timeout=120s");
     await world.kube.run(
@@ -233,7 +254,7 @@ describe("snapshots of a database under load", () => {
     expect((await mapSpec())?.snapshots).toHaveLength(KEPT);
   }, 300_000);
 
-  it("are backed up from another namespace, and the backup restores to the database", async () => {
+  it("a snapshot is backed up from another namespace, and the backup restores to the database", async () => {
     const [name, moment] = [...kept].at(-1) as [string, Moment];
     await moveSnapshot(world.kube, name, backups);
     const job = { image: resticImage, size: SIZE, outside: OUTSIDE };
@@ -255,6 +276,22 @@ describe("snapshots of a database under load", () => {
     await wholeVolume(world.kube, moved, MINUTES_3);
     await expectDatabase("restored", moment);
   }, 600_000);
+
+  alongside({
+    "a claim waits until its class selects enough targets, and then uses these": () =>
+      claimSelectedTargets(
+        world.kube.in(REFUSED.snapshots),
+        SMALL_DISKS.map(({ name }) => name),
+      ),
+    "snapshots that had no room are deleted with their claim and namespace": async () => {
+      await requestRefusedSnapshots(world.kube.in(REFUSED.snapshots));
+      await deleteEverything(world.kube.in(REFUSED.snapshots));
+    },
+    "the sources of an abandoned restore and clone are deleted with their namespace": async () => {
+      await abandonRestoreAndClone(world.kube.in(REFUSED.restores));
+      await deleteEverything(world.kube.in(REFUSED.restores));
+    },
+  });
 });
 
 it("a snapshot of XFS restores into a larger claim, whose file system grows", async () => {
@@ -273,66 +310,3 @@ it("a snapshot of XFS restores into a larger claim, whose file system grows", as
   expect(content).toBe("42");
   expect(Number(mebibytes)).toBeGreaterThan(300);
 }, 600_000);
-
-it("a claim is reverted to a snapshot from before its growth, and that is undone", async () => {
-  const { kube } = world;
-  const [claim, pod] = ["data-reverted-0", "reverted-0"];
-  const user = { name: "reverted", image: resticImage, script: "exec sleep 3600", size: "32Mi" };
-  const run = (script: string) => kube.run("exec", pod, "--", "sh", "-ec", script);
-  const scale = async (replicas: number): Promise<void> => {
-    await kube.run("scale", "statefulset/reverted", `--replicas=${replicas}`);
-    if (replicas > 0) await kube.run("rollout", "status", "statefulset/reverted", "--timeout=180s");
-  };
-  /** Runs the commands of the guide, and returns the message. */
-  const revert = async (value: string, phase: string): Promise<string> => {
-    await kube.run("annotate", "--overwrite", "pvc", claim, `rawstor.io/revert-to=${value}`);
-    const status = `jsonpath={.metadata.annotations.rawstor\\.io/revert-status}=${value}: ${phase}`;
-    const message = "jsonpath={.metadata.annotations.rawstor\\.io/revert-message}";
-    const read = () => kube.run("get", "pvc", claim, "-o", message);
-    await kube
-      .run("wait", "pvc", claim, `--for=${status}`, "--timeout=100s")
-      .finally(async () => say(`${value}: ${await read()}`));
-    return await read();
-  };
-  const write = "head -c 4194304 /dev/urandom >/data/file; sync; sha256sum /data/file";
-  const sizeOf = async () => Number(await run("df -m /data | awk 'END { print $(NF - 4) }'"));
-  if ((await kube.get("volumesnapshotclass", "rawstor").catch(() => undefined)) === undefined) {
-    await deploySnapshots(world.cluster, say);
-  }
-  // The disks have no room beside the volumes of the tests above.
-  await kube.run("delete", "statefulsets,pvc,volumesnapshots", "--all", "--timeout=120s");
-  await kube.apply(JSON.stringify(claimUser(user)));
-  await scale(1);
-  const monday = await run(write);
-  await takeSnapshot(kube, "monday", claim);
-  await kube.patch("pvc", claim, { spec: { resources: { requests: { storage: "64Mi" } } } });
-  const tuesday = await run(write);
-  expect(await revert("monday", "Failed")).toContain("in use on node");
-
-  await scale(0);
-  const [, safety = ""] = /VolumeSnapshot (\S+)/.exec(await revert("monday/2", "Done")) ?? [];
-  await scale(1);
-  expect(await run("sha256sum /data/file")).toBe(monday);
-  expect(await sizeOf()).toBeGreaterThan(40);
-
-  await scale(0);
-  await revert(safety, "Done");
-  // GitOps puts an earlier value back while the volume is detached.
-  await revert("monday/2", "Ignored");
-  await scale(1);
-  expect(await run("sha256sum /data/file")).toBe(tuesday);
-
-  const name = `pvc-${String((await kube.get("pvc", claim))?.metadata.uid)}`;
-  const countOf = async () => (await kube.get("rvol", name))?.status?.["snapshotCount"];
-  expect(await countOf()).toBe(3);
-  await kube.run("wait", "volumesnapshot", safety, "--for=jsonpath={.status.readyToUse}=true");
-  await kube.run("delete", "volumesnapshot", safety, "--timeout=120s");
-  await eventually("the safety snapshot to go", MINUTES_3, async () =>
-    (await countOf()) === 2 ? true : undefined,
-  );
-}, 900_000);
-
-it("a schedule takes and prunes snapshots, which outlive their claim", async () => {
-  await world.kube.run("delete", "statefulsets,pvc,volumesnapshots", "--all", "--timeout=120s");
-  await expectScheduledSnapshots(world.kube);
-}, 900_000);

@@ -3,9 +3,8 @@
 // The passphrase is then changed under the running pod, whose successor has only the new one.
 import { expect } from "@jest/globals";
 
-import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
-
 import { claimOf, claimUser } from "./claim-user.ts";
+import { applyClass } from "./claims.ts";
 import { onNode } from "./faults.ts";
 import { eventually, waitCondition, type Kube } from "./kube.ts";
 import type { TargetDisk } from "./targets.ts";
@@ -37,7 +36,12 @@ export async function checkEncryptedClaim(
     "data-sealed-0",
     `--from-literal=key=${PASSPHRASE}`,
   );
-  await kube.apply(JSON.stringify(storageClass()));
+  await applyClass(kube, CLASS, {
+    encrypted: "true",
+    iops: "5000",
+    "csi.storage.k8s.io/node-stage-secret-name": "${pvc.name}",
+    "csi.storage.k8s.io/node-stage-secret-namespace": "${pvc.namespace}",
+  });
   const logged = (name: string, line: string) =>
     eventually(`pod ${name}-0 to say ${line}`, MINUTES_3, async () =>
       (await kube.run("logs", `${name}-0`)).includes(line) ? true : undefined,
@@ -104,20 +108,4 @@ async function disksWith(
     disks.map(({ nodeName, path }) => onNode(world, nodeName, "sh", "-c", script, "-", text, path)),
   );
   return answers.filter((answer) => answer.includes("found")).length;
-}
-
-function storageClass(): object {
-  return {
-    apiVersion: "storage.k8s.io/v1",
-    kind: "StorageClass",
-    metadata: { name: CLASS },
-    provisioner: CSI_DRIVER_NAME,
-    volumeBindingMode: "WaitForFirstConsumer",
-    parameters: {
-      encrypted: "true",
-      iops: "5000",
-      "csi.storage.k8s.io/node-stage-secret-name": "${pvc.name}",
-      "csi.storage.k8s.io/node-stage-secret-namespace": "${pvc.namespace}",
-    },
-  };
 }

@@ -1,6 +1,6 @@
 // Deletions on full disks, and a StorageClass with a selector. The steps need no pod, so they run
-// on a cluster and on a bare control plane. They expect three blank targets of 64 MiB on three
-// nodes.
+// on a cluster and on a bare control plane. They expect two blank targets of 64 MiB on two
+// nodes, and a further target that is not selected.
 import { expect } from "@jest/globals";
 
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
