@@ -101,8 +101,11 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
   },
   { name: "grid", images: DATA, about: [...GRID, "docs/runbooks/crowded-replicas.md"] },
   { name: "shared-pods", images: DATA, about: [...GRID, "controllers/opackage"] },
-  { name: "claim", images: VOLUMES, about: [...CLAIMS, "docs/guides/volumes.md"] },
-  { name: "stripes", images: VOLUMES, about: CLAIMS },
+  {
+    name: "claim",
+    images: VOLUMES,
+    about: [...CLAIMS, "docs/guides/volumes.md", "config/optional/snapshots"],
+  },
   {
     name: "s3",
     images: BUCKETS,
@@ -140,16 +143,10 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
     about: [...CLAIMS, "config/optional/snapshots"],
   },
   {
-    name: "full-disks",
-    images: VOLUMES,
-    about: [...CLAIMS, "config/optional/snapshots"],
-  },
-  {
     name: "rebalance",
     images: VOLUMES,
     about: [...CLAIMS, "config/optional/snapshots"],
   },
-  { name: "claim-sanity", images: VOLUMES, about: CLAIMS },
   {
     name: "ost-target",
     images: [...TARGETS, ...FUNCTIONS],
@@ -354,6 +351,9 @@ export const E2E_SUITES: readonly E2eSuite[] = [...SHORT_E2E, ...GUARDING_DATA, 
 export const E2E_ALIASES: ReadonlyMap<string, string> = new Map([
   ["raft", "grid"],
   ["spread", "grid"],
+  ["claim-sanity", "claim"],
+  ["stripes", "claim-database"],
+  ["full-disks", "snapshots"],
 ]);
 
 /** The entry of a test file. A file without one depends on every file, and may start any image. */

@@ -27,8 +27,7 @@ const suites = listSuites(tree.files, 5_000_000);
 const e2e = suites.filter(({ name }) => name.startsWith("e2e/"));
 const hashBefore = inputHasher(tree, graph);
 const CODE = "export const edited = 1;\n";
-const CLAIMS =
-  "handover claim stripes claim-database snapshots full-disks rebalance claim-sanity".split(" ");
+const CLAIMS = "handover claim claim-database snapshots rebalance".split(" ");
 const METHOD_RUN = "workloads/odgm/invoke/method-run.ts";
 
 /** The names of those suites whose pass is lost when the file gets a further line. */

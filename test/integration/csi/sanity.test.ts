@@ -1,5 +1,5 @@
 // csi-sanity, the conformance suite of CSI drivers, whole, against the real driver, keeper and
-// target. Objects of one target cannot grow and have no snapshots: test/e2e/claim-sanity.test.ts
+// target. Objects of one target cannot grow and have no snapshots: test/e2e/claim.test.ts
 // runs the suite on the volumes of a cluster. Long: about a minute, and two more to build it the
 // first time. Run it when workloads/csi-driver, workloads/core/rawstor/fuse or
 // workloads/platform/kernel changed.
