@@ -30,8 +30,8 @@ export function partKeys(runtime: ClassRuntime): readonly string[] {
 }
 
 /**
- * Keeps only a part's digest annotation for the cache, as `kubectl apply` copies all content into
- * one.
+ * Prepares a part for the cache. Drops every annotation except the digest, because `kubectl apply`
+ * stores a copy of the whole ConfigMap in an annotation.
  */
 export function withDigestOnly(part: Live): Live {
   const sha256 = part.metadata.annotations?.[ANNOTATIONS.bundleSha256];

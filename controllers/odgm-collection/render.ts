@@ -245,7 +245,7 @@ function renderServices(context: Context): readonly CollectionChild[] {
 function renderBudget(context: Context): CollectionChild {
   const { names, labels, selector, plan } = context;
   const { namespace } = context.observed.collection.metadata;
-  const isFree = !plan.mayLoseOne && plan.maySpareUnready;
+  const isFree = !plan.mayLoseOne && plan.canEvictUnreadyPods;
   return {
     object: podDisruptionBudget({
       name: names.disruptionBudget,

@@ -4,7 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 
-import { maySpareUnready } from "./eviction.ts";
+import { canEvictUnreadyPods } from "./eviction.ts";
 import type { GroupSeen, ReplicaSeen } from "./groups.ts";
 import type { Observed } from "./observed.ts";
 
@@ -22,7 +22,7 @@ function judge(
   const pods = [0, 1, 2].map((ordinal) => ({ ordinal, ready: ordinal > 0 }));
   const observed = { collection: { spec }, pods } as unknown as Observed;
   const group = { replicas: replicas.map((one, ordinal) => ({ ...one, ordinal }) as ReplicaSeen) };
-  return maySpareUnready(observed, undefined, committed, [group as unknown as GroupSeen]);
+  return canEvictUnreadyPods(observed, undefined, committed, [group as unknown as GroupSeen]);
 }
 
 const good = { serves: true, caughtUp: true };

@@ -11,7 +11,7 @@ import { isOwnOrdinal } from "./ordinals.ts";
  * False if an unready pod serves, or may hold in memory, a replica that its partition cannot do
  * without. A pod that serves nothing may be evicted, because its data stays on its volume.
  */
-export function maySpareUnready(
+export function canEvictUnreadyPods(
   observed: Observed,
   record: IdentityRecord | undefined,
   committed: CollectionSpec | undefined,

@@ -24,7 +24,7 @@ import { classModelProblems } from "./class-model.ts";
 import { planConversion, unaskedConversionRefusal, type ConversionPlan } from "./conversion.ts";
 import { planDisruptions, type DisruptionPlan } from "./disruptions.ts";
 import { planGeneration } from "./generation.ts";
-import { maySpareUnready } from "./eviction.ts";
+import { canEvictUnreadyPods } from "./eviction.ts";
 import { groupsSeen, type GroupSeen } from "./groups.ts";
 import { withSite } from "./identity.ts";
 import { keptClaimsRefusal } from "./in-memory.ts";
@@ -67,7 +67,7 @@ export interface CollectionPlan {
   /** No work is in progress and no group lacks a replica, so one pod may be evicted. */
   readonly mayLoseOne: boolean;
   /** Pods that are not ready may be evicted in any case, because no needed replica is lost. */
-  readonly maySpareUnready: boolean;
+  readonly canEvictUnreadyPods: boolean;
   /** The time of the next pass: when a certificate is due, or when a wait must be polled. */
   readonly wakeAtMs?: number;
 }
@@ -102,7 +102,7 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
     nodes: nodes?.nodes ?? effective.nodes,
     groups,
     mayLoseOne: false,
-    maySpareUnready: maySpareUnready(observed, record, committed, groups),
+    canEvictUnreadyPods: canEvictUnreadyPods(observed, record, committed, groups),
     ...(record === undefined ? {} : { identity: record }),
     ...(committed === undefined ? {} : { committed }),
   };

@@ -13,7 +13,7 @@ import { failureTextOf } from "./failure-text.ts";
 import { followUpMs, type Work } from "./follow-up.ts";
 import type { Pass, PassResult, StepsOptions } from "./steps.ts";
 import { isEdited, isHeld, retryOf, sooner, Steps } from "./steps.ts";
-import { isPassing } from "./tell.ts";
+import { isPassing } from "./pass-events.ts";
 import type { ChangeSet, Outcome, Refusal, Rendered } from "./types.ts";
 
 /** The retry delay after a refusal, which may end without an event (quota, a name conflict). */
@@ -57,7 +57,7 @@ export class Driver {
       // The watchdog reports a timeout, because an aborted pass can no longer write.
       if (signal.aborted || cause instanceof NotLeaderError) throw cause;
       if (!isPassing(cause)) {
-        if (pass.hasStatus) this.#options.teller.failure(live, cause);
+        if (pass.hasStatus) this.#options.passEvents.failure(live, cause);
         else await this.#failed(key, cause, signal);
       }
       if (pass.owesUpkeep === true) await this.#keepUpAfterThrow(pass, signal);
@@ -70,7 +70,7 @@ export class Driver {
     const live = this.#options.reader(signal).get(this.#steps.kind, key);
     if (live === undefined || !this.#options.serves(live)) return false;
     this.#remember(key, live);
-    this.#options.teller.failure(live, cause);
+    this.#options.passEvents.failure(live, cause);
     const mayPass =
       cause instanceof ApiError ? cause.status !== 422 : cause instanceof TransportError;
     if (mayPass && this.#options.failures(key) < API_FAILURES_TOLERATED) return false;
@@ -112,7 +112,7 @@ export class Driver {
       // The caller logs the first error and retries the pass, which makes these calls again.
       if (signal.aborted || isPassing(second)) return;
       pass.log.warn("cannot make the urgent calls", { cause: failureTextOf(second) });
-      this.#options.teller.failedCall(pass.live, second);
+      this.#options.passEvents.failedCall(pass.live, second);
     }
   }
 
@@ -229,7 +229,7 @@ export class Driver {
 
   #tellActions(pass: Pass, outcome: Outcome): void {
     const events = this.#steps.spec.events?.(pass.observed, pass.plan, outcome);
-    if (events !== undefined) this.#options.teller.draft(pass.live, events);
+    if (events !== undefined) this.#options.passEvents.draft(pass.live, events);
   }
 
   /** Observes the effect of the pass's calls. Returns the delay of the next pass, if one is due. */
@@ -373,7 +373,7 @@ export class Driver {
     this.#options.limits.forget(text);
     this.#options.applier.forget(uid);
     this.#options.statusWriter.forget(uid);
-    this.#options.teller.forget(uid);
+    this.#options.passEvents.forget(uid);
   }
 }
 

@@ -49,8 +49,8 @@ export class Ending {
   /** True if the finalizer is overdue and the status, or else an Event, has not said so. */
   isSilentlyOverdue(live: Live): boolean {
     if (this.timeLeftMs(live) !== 0) return false;
-    const { controller, teller } = this.#options;
-    if (controller.writesStatus === false) return !teller.hasToldOverdue(live);
+    const { controller, passEvents } = this.#options;
+    if (controller.writesStatus === false) return !passEvents.hasReportedOverdue(live);
     const stalled = conditionsOf(live).find(({ type }) => type === types.STALLED);
     return stalled?.reason !== REASONS.CleanupTimedOut;
   }
@@ -75,7 +75,7 @@ export class Ending {
     if (verdict.kind === "done" && problem === undefined) {
       problem = (await this.#cleanUp(pass, signal)) ?? (await this.#unseen(pass, signal));
       if (problem === undefined) {
-        this.#options.teller.draft(pass.live, verdict.events);
+        this.#options.passEvents.draft(pass.live, verdict.events);
         return this.#release(pass, name, signal);
       }
     }
@@ -149,7 +149,7 @@ export class Ending {
 
   /** Handles the escape annotation: skips the cleanup, but still deletes the children it can. */
   async #abandon(pass: Pass, signal: AbortSignal): Promise<void> {
-    const { applier, teller } = this.#options;
+    const { applier, passEvents } = this.#options;
     const { name } = this.#steps.finalizer;
     let note = "released by annotation; its children stay";
     if (!isOrphaning(pass.live)) {
@@ -166,7 +166,7 @@ export class Ending {
       note = `released by annotation; ${told}`;
     }
     pass.log.warn("finalizer skipped by annotation", { finalizer: name, note });
-    teller.abandoned(pass.live, note);
+    passEvents.abandoned(pass.live, note);
   }
 
   /** Applies the children and makes the calls of a finalization. Returns any remaining obstacle. */

@@ -29,7 +29,7 @@ import { OwnWrites, stateId } from "./own-writes.ts";
 import { runPass } from "./pass-limit.ts";
 import { WriteLimits } from "./write-limits.ts";
 import type { PassResult } from "./steps.ts";
-import { Teller } from "./tell.ts";
+import { PassEventRecorder } from "./pass-events.ts";
 import { labelPrefixOf, type AnyController, type Matters, type WatchedKind } from "./types.ts";
 import { Watchdog } from "./watchdog.ts";
 
@@ -139,7 +139,7 @@ export class ControllerRunner {
       }),
       ownWrites: this.#ownWrites,
       limits: this.#limits,
-      teller: new Teller(events),
+      passEvents: new PassEventRecorder(events),
       world,
       logger: this.#log,
       serves: options.serves,
@@ -294,12 +294,12 @@ export class ControllerRunner {
       this.#queue?.add(keyText(keyOf(object)), priority);
       return;
     }
-    if (priority !== "edit" && isEditUntold(change)) {
+    if (priority !== "edit" && specChangedWithoutNewGeneration(change)) {
       // Queue the edit even if it arrived with a pass's own write: that pass did not see it.
       this.#queue?.add(keyText(keyOf(object)), "edit");
       return;
     }
-    if (priority !== "edit" && !isWorth(change, matters)) return;
+    if (priority !== "edit" && !shouldReconcile(change, matters)) return;
     if (priority === "edit" && previous !== undefined) {
       this.#limits.endFollowUps(keyText(keyOf(object)));
       if (!writesStatus) this.#limits.edited(keyText(keyOf(object)));
@@ -308,7 +308,7 @@ export class ControllerRunner {
   }
 
   #childChanged(change: StoreChange, matters: Matters<never> | undefined): void {
-    if (!isWorth(change, matters)) return;
+    if (!shouldReconcile(change, matters)) return;
     const { kind } = this.kind;
     const names = stampNames(labelPrefixOf(this.controller));
     for (const state of [change.object, change.previous]) {
@@ -352,7 +352,7 @@ export class ControllerRunner {
   #watchedChanged(watched: WatchedKind<never>, change: StoreChange): void {
     const { wakes } = watched;
     if (wakes === undefined || this.#queue === undefined) return;
-    if (!isWorth(change, watched.matters)) return;
+    if (!shouldReconcile(change, watched.matters)) return;
     // The cast is safe because the informer delivers only objects of the watched kind.
     const call = wakes as unknown as (object: Live, reader: CacheReader) => readonly ObjectKey[];
     for (const state of new Set([change.object, change.previous])) {
@@ -514,7 +514,7 @@ export class ControllerRunner {
 }
 
 /** True if a change should trigger a pass. Creations and deletions always do. */
-function isWorth(change: StoreChange, matters: Matters<never> | undefined): boolean {
+function shouldReconcile(change: StoreChange, matters: Matters<never> | undefined): boolean {
   if (matters === undefined || change.gone || change.previous === undefined) return true;
   // The cast is safe because the informer delivers only objects of the predicate's kind.
   return (matters as unknown as Matters)(change.object, change.previous);
@@ -524,7 +524,7 @@ function isWorth(change: StoreChange, matters: Matters<never> | undefined): bool
  * True if the spec changed but the generation did not. A restored server has then reused the
  * generation, and no other event will report the edit.
  */
-function isEditUntold({ object, previous }: StoreChange): boolean {
+function specChangedWithoutNewGeneration({ object, previous }: StoreChange): boolean {
   const { generation } = object.metadata;
   if (generation === undefined || previous?.metadata.generation !== generation) return false;
   return !isDeepStrictEqual(specOf(previous), specOf(object));

@@ -23,7 +23,7 @@ import type { World } from "../base/timers.ts";
 import { failureTextOf } from "./failure-text.ts";
 import type { OwnWrites } from "./own-writes.ts";
 import type { WriteLimits } from "./write-limits.ts";
-import type { Teller } from "./tell.ts";
+import type { PassEventRecorder } from "./pass-events.ts";
 import {
   labelPrefixOf,
   type AnyController,
@@ -43,7 +43,7 @@ export interface StepsOptions {
   readonly statusWriter: StatusWriter;
   readonly ownWrites: OwnWrites;
   readonly limits: WriteLimits;
-  readonly teller: Teller;
+  readonly passEvents: PassEventRecorder;
   readonly world: World;
   readonly logger: Logger;
   /** Whether this shard is responsible for the object. */
@@ -130,7 +130,7 @@ export class Steps {
 
   /** Records that `act` threw, and returns the reason and message for the status. */
   callFailed(pass: Pass, cause: unknown): { readonly reason: string; readonly message: string } {
-    this.#options.teller.failedCall(pass.live, cause);
+    this.#options.passEvents.failedCall(pass.live, cause);
     pass.callFailure = failureTextOf(cause);
     return { reason: REASONS.Unreachable, message: pass.callFailure };
   }
@@ -199,7 +199,7 @@ export class Steps {
       escapeAnnotation: this.finalizer.escapeAnnotation,
     });
     const status = { ...draft.fields, observedGeneration: generation, conditions };
-    const { statusWriter, limits, teller } = this.#options;
+    const { statusWriter, limits, passEvents } = this.#options;
     const key = keyText(pass.key);
     const edited = isEdited(pass.live);
     const mayWait = !edited && outcome.kind === "applied";
@@ -214,12 +214,12 @@ export class Steps {
         edited || limits.mayWriteStatus(key, paths, changesReady),
       records: this.spec.statusRecords,
       onCut: (paths: readonly string[]) =>
-        teller.incompleteStatus(pass.live, `${paths.join(", ")}: cut to fit the schema`),
+        passEvents.incompleteStatus(pass.live, `${paths.join(", ")}: cut to fit the schema`),
     };
     try {
       const written = await statusWriter.write(pass.live, status, options);
-      if (written === "written") teller.conditions(pass.live, previous, conditions, toldReason);
-      teller.draft(pass.live, draft.events);
+      if (written === "written") passEvents.conditions(pass.live, previous, conditions, toldReason);
+      passEvents.draft(pass.live, draft.events);
       return written === "deferred" ? limits.statusWaitMs(key) : 0;
     } catch (cause) {
       const { group } = this.kind;
@@ -227,7 +227,7 @@ export class Steps {
         withoutUnknown({ status, cause, group, previous, now }) ??
         (await this.#conditionsOnly(pass.live, { status, outcome, cause }, signal));
       const written = await statusWriter.write(pass.live, known, options);
-      if (written === "written") teller.conditions(pass.live, previous, known.conditions);
+      if (written === "written") passEvents.conditions(pass.live, previous, known.conditions);
       return FULL_STATUS_RETRY_MS;
     }
   }
@@ -251,7 +251,7 @@ export class Steps {
       throw explainForeignStatus(cause, this.kind);
     }
     const message = `only the conditions of the status are current: ${failureTextOf(cause)}`;
-    this.#options.teller.incompleteStatus(live, message);
+    this.#options.passEvents.incompleteStatus(live, message);
     const stored = await this.#options.statusWriter.storedFields(live, signal);
     if (outcome.kind === "refused" || outcome.kind === "held") {
       const { observedGeneration, conditions } = status;
@@ -284,7 +284,7 @@ export class Steps {
     outcome: Failure["outcome"],
     signal: AbortSignal,
   ): Promise<boolean> {
-    const { controller, statusWriter, limits, teller } = this.#options;
+    const { controller, statusWriter, limits, passEvents } = this.#options;
     const { reason } = outcome;
     if (controller.writesStatus === false) {
       this.#warn(live, outcome, reason);
@@ -307,14 +307,14 @@ export class Steps {
       outcome: outcome.kind,
       mayWrite: (paths) => limits.mayWriteStatus(keyText(keyOf(live)), paths, changesReady),
     });
-    if (written === "written") teller.conditions(live, previous, conditions, reason);
+    if (written === "written") passEvents.conditions(live, previous, conditions, reason);
     return written === "written";
   }
 
   /** Reports an outcome as an Event, for a controller that writes no status. */
   #warn(live: Live, outcome: Outcome, toldReason: string | undefined): void {
     const drafts = demanded({ outcome, escapeAnnotation: this.finalizer.escapeAnnotation });
-    this.#options.teller.trouble(live, drafts, outcome, toldReason);
+    this.#options.passEvents.trouble(live, drafts, outcome, toldReason);
   }
 
   /** The drafts, without `Ready=True` if a call of the pass has failed. */
@@ -337,7 +337,7 @@ export class Steps {
     if (remade.length > 0 && limits.remadeChildren(keyText(pass.key), remade)) {
       informers.doubt(this.kind, pass.key.namespace);
     }
-    this.#options.teller.changes(pass.live, changeSet);
+    this.#options.passEvents.changes(pass.live, changeSet);
   }
 
   /** The object as the parent of its children. */

@@ -146,8 +146,8 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
     id: "edit-untold-after-restore",
     breaks: "an edit of which only an own write tells, after a restore, is not served",
     file: "controllers/runtime/controller/runner.ts",
-    find: '    if (priority !== "edit" && isEditUntold(change)) {\n',
-    replace: '    if (priority === "edit" && isEditUntold(change)) {\n',
+    find: '    if (priority !== "edit" && specChangedWithoutNewGeneration(change)) {\n',
+    replace: '    if (priority === "edit" && specChangedWithoutNewGeneration(change)) {\n',
     killers: [
       inRunner(
         "objects that change under a pass an edit is served although a restored server gave its generation out before",

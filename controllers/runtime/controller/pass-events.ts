@@ -29,7 +29,7 @@ const HARMLESS: ReadonlySet<string> = new Set([
  * Records the Events of a pass: changed conditions, reverted and pruned children, Events that the
  * controller drafts, and passes that failed before a status could be computed.
  */
-export class Teller {
+export class PassEventRecorder {
   readonly #events: EventRecorder;
   /** The uids of the objects without a status whose overdue finalizer was reported. */
   readonly #overdue = new Set<string>();
@@ -114,7 +114,7 @@ export class Teller {
   }
 
   /** True if {@link trouble} has reported that the object's finalizer is overdue. */
-  hasToldOverdue(regarding: Live): boolean {
+  hasReportedOverdue(regarding: Live): boolean {
     return this.#overdue.has(regarding.metadata.uid);
   }
 
