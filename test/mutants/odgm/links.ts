@@ -18,15 +18,15 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     id: "write-sent-again-without-identity",
     breaks: "a write whose answer was lost is sent again although nobody would recognise it",
     file: RUN,
-    find: "(mayBeDone && (isRepeatable || isKnown))",
-    replace: "mayBeDone",
+    find: "(mayHaveRun && (isIdempotent || isDeduplicated))",
+    replace: "mayHaveRun",
     killers: [inRun("a call that may have been executed and has no identity is never sent again")],
   },
   {
     id: "doubt-forgotten",
     breaks: "a write that may have happened is reported as surely not done",
     file: RUN,
-    find: "    if (mayBeDone && !isRepeatable) this.#inDoubt = true;\n",
+    find: "    if (mayHaveRun && !isIdempotent) this.#inDoubt = true;\n",
     replace: "",
     killers: [
       inRun(
@@ -38,8 +38,8 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     id: "new-number-for-each-attempt",
     breaks: "a second attempt is another request to the partition",
     file: RUN,
-    find: "    if (!needsTurn || this.#turn !== undefined) {",
-    replace: "    if (!needsTurn) {",
+    find: "    if (!needsSequence || this.#sequence !== undefined) {",
+    replace: "    if (!needsSequence) {",
     killers: [
       inRun(
         "a call that may have been executed is sent again under the same identity after LINK_LOST",
@@ -50,8 +50,8 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     id: "expired-session-retried-in-doubt",
     breaks: "a write of a session that expired meanwhile runs again in a new one",
     file: RUN,
-    find: "      if (!this.#inDoubt && this.#again(true)) return;",
-    replace: "      if (this.#again(true)) return;",
+    find: "      if (!this.#inDoubt && this.#scheduleRetry(true)) return;",
+    replace: "      if (this.#scheduleRetry(true)) return;",
     killers: [
       inRun(
         "a call that may have been executed under a session that has expired meanwhile is not sent under another one",
@@ -70,7 +70,7 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     id: "number-never-given-back",
     breaks: "a session's window closes for ever after one write that failed",
     file: RUN,
-    find: "    this.#turn?.end();\n  }",
+    find: "    this.#sequence?.end();\n  }",
     replace: "  }",
     killers: [
       inRun("a session releases the write's sequence number when the write ends in any way"),

@@ -23,7 +23,7 @@ import { Leaders } from "./leaders.ts";
 import { MEMBER_CALLS_MAX } from "./member-pool.ts";
 import type { DispatcherOptions, MemberAddress } from "./options.ts";
 import { CallRun } from "./run.ts";
-import { ClientSessions, type Wanted } from "./sessions.ts";
+import { ClientSessions, type SessionRequest } from "./sessions.ts";
 
 /**
  * Routes each call and sends it to a member's link or to a function. Retries are handled in run.ts.
@@ -152,7 +152,7 @@ export class Dispatcher implements Caller {
   }
 
   /** Whether a call to this member would wait for a connection. */
-  isAway(address: string, identity: string): boolean {
+  isDisconnected(address: string, identity: string): boolean {
     return this.options.members.isAway(address, identity);
   }
 
@@ -183,7 +183,7 @@ export class Dispatcher implements Caller {
   }
 
   #open(
-    { cls, namespace = "", partition, timeoutMs }: Wanted,
+    { cls, namespace = "", partition, timeoutMs }: SessionRequest,
     session: string,
     done: (fault: CallFault | undefined) => void,
   ): void {

@@ -17,7 +17,7 @@ export interface RetryOptions {
 }
 
 /** The longest backoff after a transient failure. */
-const PASSING_BACKOFF_MAX_MS = 250;
+const TRANSIENT_BACKOFF_MAX_MS = 250;
 /** The estimated memory of a waiting call, in addition to its request. */
 const CALL_BYTES = 4_096;
 
@@ -35,11 +35,11 @@ export class Retries {
   }
 
   /** Schedules `start` after a backoff. Returns false if attempts, time or memory are used up. */
-  again(endsAtMs: number, isPassing: boolean, start: () => void): boolean {
+  schedule(endsAtMs: number, isTransient: boolean, start: () => void): boolean {
     const { retryAttempts, retryBackoffMs, random, onRetry, waiting } = this.#options;
-    const mayWait = isPassing && this.#hasRoom(waiting);
+    const mayWait = isTransient && this.#hasRoom(waiting);
     if (!mayWait && this.#count >= retryAttempts) return false;
-    const policy = { baseMs: retryBackoffMs, maxMs: mayWait ? PASSING_BACKOFF_MAX_MS : Infinity };
+    const policy = { baseMs: retryBackoffMs, maxMs: mayWait ? TRANSIENT_BACKOFF_MAX_MS : Infinity };
     const delayMs = backoffMs(policy, this.#count, { next: random ?? Math.random });
     if (performance.now() + delayMs >= endsAtMs) return false;
     this.#count += 1;

@@ -107,7 +107,7 @@ function play(options: {
         ? destination
         : { ...destination, partition: moved, address: options.newOwner ?? "", replicas: [] };
     },
-    isAway: (address, identity) => {
+    isDisconnected: (address, identity) => {
       expect(identity).toBe(options.hasSites === true ? address : "");
       return away.includes(address);
     },
@@ -463,7 +463,7 @@ describe("a session", () => {
   it("releases the write's sequence number when the write ends in any way", () => {
     const { host } = play({ says: ["LINK_LOST", "NO_LEADER"], timeoutMs: 300 });
     const found: unknown[] = [];
-    host.sessions.turn({ cls: "p.C", partition: 0, timeoutMs: 1 }, (turn) => {
+    host.sessions.acquireSequence({ cls: "p.C", partition: 0, timeoutMs: 1 }, (turn) => {
       if (!("code" in turn)) found.push(turn.identity());
     });
     expect(found).toEqual([session("s1", 2)]);

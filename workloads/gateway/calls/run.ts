@@ -33,8 +33,8 @@ import { isFromClass, passedHeaders, passedRequest, withoutForeignKeys } from ".
 import type { CallWatch, DispatcherOptions, MemberAddress } from "./options.ts";
 import type { Leaders } from "./leaders.ts";
 import { Retries } from "./retries.ts";
-import type { ClientSessions, Turn } from "./sessions.ts";
-import { isVerdict, unknownOutcome } from "./write-outcome.ts";
+import type { ClientSessions, SessionSequence } from "./sessions.ts";
+import { isFinalFault, unknownOutcome } from "./write-outcome.ts";
 
 /** The services that a call needs from the dispatcher. */
 export interface RunHost {
@@ -43,7 +43,7 @@ export interface RunHost {
   readonly leaders: Leaders;
   readonly sessions: ClientSessions;
   resolve(subject: CallSubject): Destination;
-  isAway(address: string, identity: string): boolean;
+  isDisconnected(address: string, identity: string): boolean;
   send(member: MemberAddress, call: StreamCall, onReply: (reply: WireReply) => void): () => void;
 }
 
@@ -62,7 +62,7 @@ const READS: ReadonlySet<number> = new Set([
 ]);
 
 /** Methods that are safe to repeat. Opening a session again keeps the open one. */
-const REPEATABLE: ReadonlySet<number> = new Set([
+const IDEMPOTENT: ReadonlySet<number> = new Set([
   ...READS,
   Method.READ_FEED,
   Method.OPEN_SESSION,
@@ -88,7 +88,7 @@ const HINTS_MAX = 4;
 /** Timeout of one session request. Longer waits count against the waiting budget. */
 const SESSION_MS_MAX = 5_000;
 /** Rank penalty of the any-member address, which may resolve to the member that is down. */
-const ASKED_BEFORE_ANY = 1.5;
+const ANY_RANK_PENALTY = 1.5;
 /**
  * How long the any-member address is avoided during an election. It knows no more than the replicas
  * do, and reaching the member that is down would cost more than a second.
@@ -96,12 +96,12 @@ const ASKED_BEFORE_ANY = 1.5;
 const ELECTION_MS = 2_000;
 const NO_REFUSALS: ReadonlyMap<string, number> = new Map();
 const NO_HEADERS: Readonly<Record<string, string>> = {};
-const TOO_LATE: CallFault = {
+const DEADLINE_FAULT: CallFault = {
   code: GrpcCode.deadlineExceeded,
   reason: "DEADLINE_EXCEEDED",
   message: "no answer in time",
 };
-const NOTHING = new Uint8Array(0);
+const EMPTY_RESPONSE = new Uint8Array(0);
 const NOTHING_TO_CANCEL = (): void => undefined;
 
 /**
@@ -114,40 +114,42 @@ export class CallRun {
   readonly #host: RunHost;
   readonly #call: GatewayCall;
   readonly #sink: CallSink;
-  readonly #watch: CallWatch | undefined;
+  readonly #observer: CallWatch | undefined;
   readonly #startedMs = performance.now();
   #deadlineAtMs: number;
   #cancelAttempt: () => void = NOTHING_TO_CANCEL;
   readonly #retries: Retries;
+  /** The number of leader hints that the call has followed without a backoff. */
   #hints = 0;
   /** Set once a hint names a leader that the route lacks, so that members forward; never reset. */
   #needsForwarding = false;
   /** How often a member refused this call, by address. */
   #refusals: ReadonlyMap<string, number> = NO_REFUSALS;
   /** This write's sequence number in a session of the gateway. */
-  #turn: Turn | undefined;
+  #sequence: SessionSequence | undefined;
   /** The last refusal from a reachable member that guarantees the call was not executed. */
   #lastRefusal: CallFault | undefined;
   /** Set once an attempt ends with an unknown outcome; never reset. */
   #inDoubt = false;
+  /** Set once a reply, or a part of one, has gone to the client. No retry may follow. */
   #delivered = false;
   /** The object's new partition, as a member reported it, if our routing table is out of date. */
-  #moved: number | undefined;
+  #movedPartition: number | undefined;
   #slotMoves = 0;
   #ended = false;
 
-  constructor(host: RunHost, call: GatewayCall, sink: CallSink, watch?: CallWatch) {
+  constructor(host: RunHost, call: GatewayCall, sink: CallSink, observer?: CallWatch) {
     this.#host = host;
     this.#call = call;
     this.#sink = sink;
-    this.#watch = watch;
+    this.#observer = observer;
     const timeoutMs = call.timeoutMs ?? host.options.requestTimeoutMs;
     this.#deadlineAtMs = this.#startedMs + timeoutMs;
     this.#retries = new Retries(host.options, call.request.byteLength);
   }
 
   start(): void {
-    const moved = this.#moved;
+    const moved = this.#movedPartition;
     const call = moved === undefined ? this.#call : { ...this.#call, moved };
     const destination = this.#host.resolve(call);
     switch (destination.kind) {
@@ -160,7 +162,7 @@ export class CallRun {
         this.#callFunction(destination);
         return;
       case "member":
-        this.#begin(destination);
+        this.#startAttempt(destination);
         return;
     }
   }
@@ -168,29 +170,29 @@ export class CallRun {
   cancel(): void {
     if (this.#ended) return;
     this.#end();
-    this.#watch?.left(this.#seconds());
+    this.#observer?.left(this.#elapsedSeconds());
     this.#cancelAttempt();
   }
 
   #end(): void {
     this.#ended = true;
     this.#retries.end();
-    this.#turn?.end();
+    this.#sequence?.end();
   }
 
   /** Reports the final answer to the call's observer. */
-  #answered(fault: CallFault | undefined, response: Uint8Array = NOTHING): void {
-    this.#watch?.answered(fault, response, this.#seconds());
+  #reportAnswer(fault: CallFault | undefined, response: Uint8Array = EMPTY_RESPONSE): void {
+    this.#observer?.answered(fault, response, this.#elapsedSeconds());
   }
 
-  #seconds(): number {
+  #elapsedSeconds(): number {
     return (performance.now() - this.#startedMs) / 1000;
   }
 
   #requestFor(partition: number): Rope {
-    const { method, partition: named = 0 } = this.#call;
+    const { method, partition: requested = 0 } = this.#call;
     const request = passedRequest(this.#call);
-    return named === partition ? [request] : [request, partitionField(method, partition)];
+    return requested === partition ? [request] : [request, partitionField(method, partition)];
   }
 
   /**
@@ -201,11 +203,11 @@ export class CallRun {
   #remainingMs(fn: FunctionTarget | undefined): number {
     if (fn !== undefined && fn.timeoutMs > 0) {
       const ownEndAtMs = this.#startedMs + fn.timeoutMs + fn.wakeTimeoutMs;
-      const given = this.#call.timeoutMs !== undefined;
+      const hasCallerTimeout = this.#call.timeoutMs !== undefined;
       const mayWait =
         this.#call.method === Method.INVOKE_OBJ && !(fn.stateless || fn.immutable || fn.durable);
       const waitMs = mayWait ? this.#host.options.requestTimeoutMs : 0;
-      if (!given) this.#deadlineAtMs = ownEndAtMs + waitMs;
+      if (!hasCallerTimeout) this.#deadlineAtMs = ownEndAtMs + waitMs;
       else if (!mayWait) this.#deadlineAtMs = Math.min(this.#deadlineAtMs, ownEndAtMs);
     }
     return Math.max(1, this.#deadlineAtMs - performance.now());
@@ -248,13 +250,14 @@ export class CallRun {
         if (run) this.#host.options.runs?.count({ namespace, cls, fn: fn.name }, run);
         if (!(result instanceof GrpcFailure)) {
           this.#end();
-          this.#answered(undefined, result);
+          this.#reportAnswer(undefined, result);
           this.#sink.reply(result, false);
           return;
         }
         const { status: code, code: reason, message, details } = result;
         const retriable = code === GrpcCode.unavailable && (!maybeSent || fn.immutable);
-        if (!(retriable && this.#again(false))) this.#fail({ code, reason, message, details });
+        if (!(retriable && this.#scheduleRetry(false)))
+          this.#fail({ code, reason, message, details });
       },
     );
   }
@@ -279,8 +282,8 @@ export class CallRun {
   /** The name of the client, if it calls a function and has no identity. */
   #anonymousClient(): string | undefined {
     const { method, pass, peerAddress, forwardedFor } = this.#call;
-    const isKnown = pass !== undefined && pass.outside?.callerId !== "";
-    if (isKnown || peerAddress === undefined || !isInvocation(method)) return undefined;
+    const hasIdentity = pass !== undefined && pass.outside?.callerId !== "";
+    if (hasIdentity || peerAddress === undefined || !isInvocation(method)) return undefined;
     return this.#host.guard.clientOf(peerAddress, forwardedFor);
   }
 
@@ -291,62 +294,63 @@ export class CallRun {
   }
 
   /** Starts an attempt. A write to a leader first gets a session number, unless it has a key. */
-  #begin(destination: MemberDestination): void {
+  #startAttempt(destination: MemberDestination): void {
     const { method, cls, headers } = this.#call;
     const isWrite = WRITES.has(method);
     const { partition, name, namespace } = destination;
     const session = headers?.session ?? [];
-    const isKnown = session.some((mark) => mark.cls === name && mark.partition === partition);
-    if (isWrite && session.length >= MARKS_MAX && !isKnown) {
+    const hasMark = session.some((mark) => mark.cls === name && mark.partition === partition);
+    if (isWrite && session.length >= MARKS_MAX && !hasMark) {
       const message = `the session has written to ${MARKS_MAX} partitions: begin a new one`;
       this.#fail({ code: GrpcCode.invalidArgument, reason: "INVALID_SESSION_TOKEN", message });
       return;
     }
-    const needsTurn = isWrite && destination.hasLeader && headers?.idempotencyKey === undefined;
-    if (!needsTurn || this.#turn !== undefined) {
-      this.#ask(destination);
+    const needsSequence = isWrite && destination.hasLeader && headers?.idempotencyKey === undefined;
+    if (!needsSequence || this.#sequence !== undefined) {
+      this.#sendToBestMember(destination);
       return;
     }
     const timeoutMs = this.#remainingMs(destination.fn);
     // The write has not been sent yet, and only a leader can open a session: report NO_LEADER.
     const message = "no leader has answered in time";
-    const late = { code: GrpcCode.unavailable, reason: "NO_LEADER", message };
-    const timer = setTimeout(() => this.#fail(late), timeoutMs);
-    const wanted = { cls, namespace, partition, timeoutMs: Math.min(timeoutMs, SESSION_MS_MAX) };
-    this.#host.sessions.turn(wanted, (turn) => {
+    const timeoutFault = { code: GrpcCode.unavailable, reason: "NO_LEADER", message };
+    const timer = setTimeout(() => this.#fail(timeoutFault), timeoutMs);
+    const request = { cls, namespace, partition, timeoutMs: Math.min(timeoutMs, SESSION_MS_MAX) };
+    this.#host.sessions.acquireSequence(request, (sequence) => {
       clearTimeout(timer);
-      if ("code" in turn) {
+      if ("code" in sequence) {
         // Retrying is safe, since the write is unsent. The session request may have timed out
         // before the call's own deadline.
-        const isLate = turn.reason === "LINK_LOST" || turn.code === GrpcCode.deadlineExceeded;
-        const mayCome = isLate || isNotDone(turn.reason);
-        this.#note(turn);
-        if (!(mayCome && this.#again(true))) this.#fail(turn);
+        const isUnanswered =
+          sequence.reason === "LINK_LOST" || sequence.code === GrpcCode.deadlineExceeded;
+        const isRetriable = isUnanswered || isNotDone(sequence.reason);
+        this.#recordRefusal(sequence);
+        if (!(isRetriable && this.#scheduleRetry(true))) this.#fail(sequence);
         return;
       }
-      this.#turn = turn;
-      if (this.#ended) turn.end();
-      else this.#ask(destination);
+      this.#sequence = sequence;
+      if (this.#ended) sequence.end();
+      else this.#sendToBestMember(destination);
     });
   }
 
-  #ask(destination: MemberDestination): void {
-    const address = this.#candidate(destination);
-    const asked = address === destination.address ? destination : { ...destination, address };
-    this.#callMember(asked, this.#requestFor(destination.partition));
+  #sendToBestMember(destination: MemberDestination): void {
+    const address = this.#chooseMember(destination);
+    const target = address === destination.address ? destination : { ...destination, address };
+    this.#callMember(target, this.#requestFor(destination.partition));
   }
 
   /**
    * Chooses the member to ask: the leader if one is known, else the owner. After refusals it tries
    * the other replicas in turn, and then the any-member address, which may know further members.
    */
-  #candidate(destination: MemberDestination): string {
+  #chooseMember(destination: MemberDestination): string {
     const { name, partition, address } = destination;
     const first =
-      this.#nearReader(destination) ?? this.#host.leaders.get(name, partition) ?? address;
+      this.#localReadReplica(destination) ?? this.#host.leaders.get(name, partition) ?? address;
     const isFirst = this.#refusals.size === 0 && first !== "" && !isAnyMember(destination, first);
     // Fast path for the usual case: the first choice is connected.
-    if (isFirst && !this.#isAway(destination, first)) return first;
+    if (isFirst && !this.#isDisconnected(destination, first)) return first;
     return this.#nextCandidate(destination, first);
   }
 
@@ -354,15 +358,15 @@ export class CallRun {
    * The replica of our own site that answers a read instead of a distant leader. Only a caller with
    * a session gets one, because without its marks a follower could miss the caller's own write.
    */
-  #nearReader({ replicas, siteMembers }: MemberDestination): string | undefined {
+  #localReadReplica({ replicas, siteMembers }: MemberDestination): string | undefined {
     if (this.#call.headers?.session === undefined || !READS.has(this.#call.method))
       return undefined;
     const address = replicas[0]?.address ?? "";
     return siteMembers?.get(address)?.distance === 0 ? address : undefined;
   }
 
-  #isAway(destination: MemberDestination, address: string): boolean {
-    return this.#host.isAway(address, identityAt(destination, address));
+  #isDisconnected(destination: MemberDestination, address: string): boolean {
+    return this.#host.isDisconnected(address, identityAt(destination, address));
   }
 
   /**
@@ -372,18 +376,18 @@ export class CallRun {
    */
   #nextCandidate(destination: MemberDestination, first: string): string {
     const { address, replicas, anyAddress, hasLeader } = destination;
-    const isAway = (other: string): boolean => this.#isAway(destination, other);
+    const isDisconnected = (other: string): boolean => this.#isDisconnected(destination, other);
     const isAny = (other: string): boolean => isAnyMember(destination, other);
     const all = [first, address, ...replicas.map((other) => other.address), anyAddress];
     const candidates = [...new Set(all)].filter((candidate) => candidate !== "");
     const reachable = candidates.filter(
-      (other) => !isAway(other) && !(isAny(other) && this.#isElecting()),
+      (other) => !isDisconnected(other) && !(isAny(other) && this.#isElecting()),
     );
-    const asked = hasLeader && reachable.length > 0 ? reachable : candidates;
+    const eligible = hasLeader && reachable.length > 0 ? reachable : candidates;
     const refused = (other: string): number =>
-      this.#refusals.get(other) ?? (isAway(other) ? 0.5 : 0);
-    const rank = (other: string): number => refused(other) + (isAny(other) ? ASKED_BEFORE_ANY : 0);
-    const [chosen] = asked.toSorted((one, two) => rank(one) - rank(two));
+      this.#refusals.get(other) ?? (isDisconnected(other) ? 0.5 : 0);
+    const rank = (other: string): number => refused(other) + (isAny(other) ? ANY_RANK_PENALTY : 0);
+    const [chosen] = eligible.toSorted((one, two) => rank(one) - rank(two));
     assert(chosen !== undefined, "a member destination has an address");
     return chosen;
   }
@@ -399,7 +403,7 @@ export class CallRun {
     const { method, headers } = this.#call;
     const { namespace } = destination;
     const identity = READS.has(method) ? undefined : this.#identity();
-    const maySendAgain = identity !== undefined || this.#isRepeatable(destination);
+    const maySendAgain = identity !== undefined || this.#isIdempotent(destination);
     const passed = this.#headersFor(this.#callingClass(namespace), namespace);
     const client = this.#anonymousClient();
     const call = {
@@ -415,7 +419,7 @@ export class CallRun {
       // Drop the token across namespaces, where the same name means a different object.
       token: isFromElsewhere(this.#call.caller, namespace) ? undefined : headers?.token,
       respondAsync: headers?.respondAsync,
-      canFailOver: maySendAgain && hasOthers(destination),
+      canFailOver: maySendAgain && hasOtherMembers(destination),
     };
     let isAnswered = false;
     const { address } = destination;
@@ -424,19 +428,19 @@ export class CallRun {
       isAnswered ||= !reply.more;
       if (this.#ended) return;
       if (reply.code === GrpcCode.ok) this.#deliver(destination, reply);
-      else if (!this.#turnTo(destination, reply)) this.#refused(destination, reply);
+      else if (!this.#followSlotMove(destination, reply)) this.#onRefusal(destination, reply);
     });
     // After a synchronous reply, the next attempt may already have set its own cancel function.
     if (!isAnswered) this.#cancelAttempt = cancel;
   }
 
-  #isRepeatable({ fn }: MemberDestination): boolean {
-    return REPEATABLE.has(this.#call.method) || fn?.immutable === true;
+  #isIdempotent({ fn }: MemberDestination): boolean {
+    return IDEMPOTENT.has(this.#call.method) || fn?.immutable === true;
   }
 
   #identity(): CallIdentity | undefined {
     const key = this.#call.headers?.idempotencyKey;
-    return key === undefined ? this.#turn?.identity() : { kind: "key", key };
+    return key === undefined ? this.#sequence?.identity() : { kind: "key", key };
   }
 
   #demand({ name, partition }: MemberDestination): ReadDemand | undefined {
@@ -461,7 +465,7 @@ export class CallRun {
     }
     if (!reply.more) {
       this.#end();
-      this.#answered(undefined, reply.response);
+      this.#reportAnswer(undefined, reply.response);
     }
     const { mark, repeated } = reply;
     const keepsSession = headers?.session !== undefined || replicas.length > 1;
@@ -470,8 +474,8 @@ export class CallRun {
       return;
     }
     const { incarnation, index } = mark;
-    const placed = { cls: name, partition, incarnation, index };
-    const sessionToken = encodeSessionToken(mergeMarks(headers?.session ?? [], placed));
+    const newMark = { cls: name, partition, incarnation, index };
+    const sessionToken = encodeSessionToken(mergeMarks(headers?.session ?? [], newMark));
     this.#sink.reply(reply.response, reply.more, { sessionToken, repeated });
   }
 
@@ -479,34 +483,34 @@ export class CallRun {
    * Follows a WRONG_PARTITION reply to the slot's new partition, which is safe because the call was
    * not executed. Returns false if the reply is not followed.
    */
-  #turnTo(destination: MemberDestination, reply: WireReply): boolean {
+  #followSlotMove(destination: MemberDestination, reply: WireReply): boolean {
     const { reroute } = destination;
-    const { reason, rightPartition: right } = reply;
+    const { reason, rightPartition: target } = reply;
     if (reason !== "WRONG_PARTITION" || reroute === undefined) return false;
-    const isNews = right !== destination.partition && this.#call.object !== "";
-    if (this.#delivered || !isNews || this.#slotMoves >= SLOT_MOVES_MAX) return false;
+    const isMoved = target !== destination.partition && this.#call.object !== "";
+    if (this.#delivered || !isMoved || this.#slotMoves >= SLOT_MOVES_MAX) return false;
     this.#slotMoves += 1;
     this.#countRefusal(destination.address);
     // The session moved with the slot, so a write with an unknown outcome keeps its number.
     if (!this.#inDoubt) {
-      this.#turn?.end();
-      this.#turn = undefined;
+      this.#sequence?.end();
+      this.#sequence = undefined;
     }
-    this.#moved = right;
-    const turned = this.#host.resolve({ ...this.#call, moved: right });
-    if (turned.kind === "member" && turned.partition === right) {
-      this.#begin(turned);
+    this.#movedPartition = target;
+    const rerouted = this.#host.resolve({ ...this.#call, moved: target });
+    if (rerouted.kind === "member" && rerouted.partition === target) {
+      this.#startAttempt(rerouted);
       return true;
     }
     // The routing table does not have the new partition yet, so use the reroute address.
-    this.#moved = undefined;
-    const request = this.#requestFor(right);
-    const unknown = { replicas: [], generation: 0n, reroute: undefined };
-    this.#callMember({ ...destination, ...unknown, address: reroute, partition: right }, request);
+    this.#movedPartition = undefined;
+    const request = this.#requestFor(target);
+    const noRoute = { replicas: [], generation: 0n, reroute: undefined };
+    this.#callMember({ ...destination, ...noRoute, address: reroute, partition: target }, request);
     return true;
   }
 
-  #refused(destination: MemberDestination, reply: WireReply): void {
+  #onRefusal(destination: MemberDestination, reply: WireReply): void {
     const { reason } = reply;
     const { name, partition, address } = destination;
     if (this.#followHint(destination, reply)) return;
@@ -515,22 +519,22 @@ export class CallRun {
       this.#host.leaders.forget(name, partition, address);
       this.#countRefusal(address);
     }
-    const mayBeDone = reason === "LINK_LOST" || reason === "OUTCOME_UNKNOWN";
-    const isRepeatable = this.#isRepeatable(destination);
-    if (mayBeDone && !isRepeatable) this.#inDoubt = true;
-    this.#note(reply);
-    if (reason === "SESSION_EXPIRED" && this.#turn !== undefined) {
-      this.#turn.expire();
-      this.#turn.end();
-      this.#turn = undefined;
+    const mayHaveRun = reason === "LINK_LOST" || reason === "OUTCOME_UNKNOWN";
+    const isIdempotent = this.#isIdempotent(destination);
+    if (mayHaveRun && !isIdempotent) this.#inDoubt = true;
+    this.#recordRefusal(reply);
+    if (reason === "SESSION_EXPIRED" && this.#sequence !== undefined) {
+      this.#sequence.expire();
+      this.#sequence.end();
+      this.#sequence = undefined;
       // Retry in a new session only if no earlier attempt may have been executed, because the
       // partition can no longer deduplicate it.
-      if (!this.#inDoubt && this.#again(true)) return;
+      if (!this.#inDoubt && this.#scheduleRetry(true)) return;
     }
-    const isKnown = this.#identity() !== undefined && reason !== "SESSION_EXPIRED";
-    const isSafe = isNotDone(reason) || (mayBeDone && (isRepeatable || isKnown));
-    const mayPass = destination.hasLeader || this.#inDoubt || mayBeDone || isPassing(reason);
-    if (!(isSafe && this.#again(mayPass))) this.#fail(reply);
+    const isDeduplicated = this.#identity() !== undefined && reason !== "SESSION_EXPIRED";
+    const isSafe = isNotDone(reason) || (mayHaveRun && (isIdempotent || isDeduplicated));
+    const isTransient = destination.hasLeader || this.#inDoubt || mayHaveRun || isPassing(reason);
+    if (!(isSafe && this.#scheduleRetry(isTransient))) this.#fail(reply);
   }
 
   #countRefusal(address: string): void {
@@ -552,33 +556,33 @@ export class CallRun {
       return true;
     }
     // Ignore a stale hint to a disconnected leader; another member will be elected.
-    if (this.#isAway(destination, address)) return false;
+    if (this.#isDisconnected(destination, address)) return false;
     this.#hints += 1;
     this.#host.leaders.remember(destination.name, destination.partition, address);
     this.#callMember({ ...destination, address }, this.#requestFor(destination.partition));
     return true;
   }
 
-  /** Schedules another attempt; see {@link Retries.again}. */
-  #again(mayPass: boolean): boolean {
+  /** Schedules another attempt; see {@link Retries.schedule}. */
+  #scheduleRetry(isTransient: boolean): boolean {
     if (this.#ended) return true;
     if (this.#delivered) return false;
-    const mayWait = mayPass && this.#call.isImpatient !== true;
-    return this.#retries.again(this.#deadlineAtMs, mayWait, () => this.#retry());
+    const mayWait = isTransient && this.#call.isImpatient !== true;
+    return this.#retries.schedule(this.#deadlineAtMs, mayWait, () => this.#retry());
   }
 
   /** A stalled process can get here long after the deadline, when stored results have expired. */
   #retry(): void {
     if (performance.now() < this.#deadlineAtMs) this.start();
-    else this.#fail(this.#lastRefusal ?? TOO_LATE);
+    else this.#fail(this.#lastRefusal ?? DEADLINE_FAULT);
   }
 
-  #note({ code, reason, message }: CallFault): void {
+  #recordRefusal({ code, reason, message }: CallFault): void {
     if (isNotDone(reason) && reason !== "LINK_DOWN") this.#lastRefusal = { code, reason, message };
   }
 
   /** Turns one member's fault into a fault of the partition, which is what the client sees. */
-  #outward(fault: CallFault): CallFault {
+  #clientFaultOf(fault: CallFault): CallFault {
     // An earlier refusal by another member explains more than a connection failure does.
     const isLink = fault.reason === "LINK_DOWN" || fault.reason === "LINK_LOST";
     const { code, reason, message, details } = isLink ? (this.#lastRefusal ?? fault) : fault;
@@ -586,11 +590,11 @@ export class CallRun {
     return { code, reason: "NO_LEADER", message: "no leader could be reached in time" };
   }
 
-  #fail(fault: CallFault, isDecided = isVerdict(fault)): void {
+  #fail(fault: CallFault, isFinal = isFinalFault(fault)): void {
     if (this.#ended) return;
     this.#end();
-    const reported = this.#inDoubt && !isDecided ? unknownOutcome(fault) : this.#outward(fault);
-    this.#answered(reported);
+    const reported = this.#inDoubt && !isFinal ? unknownOutcome(fault) : this.#clientFaultOf(fault);
+    this.#reportAnswer(reported);
     this.#sink.fail(reported);
   }
 }
@@ -613,7 +617,7 @@ function isAnyMember(destination: MemberDestination, address: string): boolean {
   return hasLeader && replicas.length > 1 && address === anyAddress;
 }
 
-function hasOthers({ address, replicas, anyAddress }: MemberDestination): boolean {
+function hasOtherMembers({ address, replicas, anyAddress }: MemberDestination): boolean {
   const isOther = (other: string): boolean => other !== "" && other !== address;
   return isOther(anyAddress) || replicas.some((replica) => isOther(replica.address));
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { ClientSessions, type Turn } from "./sessions.ts";
+import { ClientSessions, type SessionSequence } from "./sessions.ts";
 
 const at = { cls: "a.B", partition: 3, timeoutMs: 1000 };
 
@@ -12,9 +12,9 @@ function make() {
     (_at, session, done) => opens.push({ session, done }),
     () => `s${(names += 1)}`,
   );
-  const take = (): Turn[] => {
-    const turns: Turn[] = [];
-    sessions.turn(at, (turn) => {
+  const take = (): SessionSequence[] => {
+    const turns: SessionSequence[] = [];
+    sessions.acquireSequence(at, (turn) => {
       if ("code" in turn) throw new Error(turn.message);
       turns.push(turn);
     });
@@ -24,7 +24,7 @@ function make() {
 }
 
 /** Returns the single turn that was granted synchronously. */
-function one(turns: readonly Turn[]): Turn {
+function one(turns: readonly SessionSequence[]): SessionSequence {
   const [turn] = turns;
   if (turn === undefined) throw new Error("no turn was given");
   return turn;
@@ -83,7 +83,7 @@ describe("client sessions", () => {
     const { opens, sessions, take } = make();
     const faults: string[] = [];
     for (let count = 0; count < 2; count += 1) {
-      sessions.turn(at, (turn) => faults.push("code" in turn ? turn.reason : "a turn"));
+      sessions.acquireSequence(at, (turn) => faults.push("code" in turn ? turn.reason : "a turn"));
     }
     opens[0]?.done({ code: 14, reason: "NO_LEADER", message: "" });
     expect(faults).toEqual(["NO_LEADER", "NO_LEADER"]);

@@ -15,19 +15,19 @@ export interface PartitionName {
 }
 
 /** A partition, and how long the caller can wait for a session of it. */
-export interface Wanted extends PartitionName {
+export interface SessionRequest extends PartitionName {
   readonly timeoutMs: number;
 }
 
 /** Sends OPEN_SESSION for a session of this name; calls back once. */
 export type OpenSession = (
-  at: Wanted,
+  at: SessionRequest,
   session: string,
   done: (fault: CallFault | undefined) => void,
 ) => void;
 
 /** A sequence number in a session. The holder must call `end` on every outcome of the write. */
-export interface Turn {
+export interface SessionSequence {
   /** The write's identity. Call it for each attempt, because `settledBelow` advances. */
   identity(): CallIdentity;
   /** Releases the number, once the write has its answer or will not be retried. */
@@ -61,14 +61,14 @@ export class ClientSessions {
   }
 
   /** Assigns a sequence number. Calls back once, synchronously if an open session has room. */
-  turn(at: Wanted, done: (turn: Turn | CallFault) => void): void {
+  acquireSequence(at: SessionRequest, done: (sequence: SessionSequence | CallFault) => void): void {
     this.#withSession(at, (session) => {
       if ("code" in session) done(session);
-      else done(this.#turnOf(session));
+      else done(this.#nextSequenceOf(session));
     });
   }
 
-  #withSession(at: Wanted, done: (session: Session | CallFault) => void): void {
+  #withSession(at: SessionRequest, done: (session: Session | CallFault) => void): void {
     const key = `${at.partition}/${at.namespace ?? ""}/${at.cls}`;
     const sessions = (this.#sessions.get(key) ?? []).filter(({ state }) => state !== "gone");
     this.#sessions.set(key, sessions);
@@ -93,7 +93,11 @@ export class ClientSessions {
     this.#begin(at, sessions, done);
   }
 
-  #begin(at: Wanted, sessions: Session[], done: (session: Session | CallFault) => void): void {
+  #begin(
+    at: SessionRequest,
+    sessions: Session[],
+    done: (session: Session | CallFault) => void,
+  ): void {
     const session: Session = {
       name: this.#newName(),
       state: "opening",
@@ -109,7 +113,7 @@ export class ClientSessions {
     });
   }
 
-  #turnOf(session: Session): Turn {
+  #nextSequenceOf(session: Session): SessionSequence {
     const sequence = session.next;
     session.next += 1;
     session.unanswered.add(sequence);

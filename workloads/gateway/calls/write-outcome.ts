@@ -16,7 +16,7 @@ const BEFORE_PARTITION: ReadonlySet<string> = new Set([
  * by its identity. Such a failure is also the result of any earlier attempt. A deadline error
  * already implies an unknown outcome.
  */
-export function isVerdict({ code, reason }: CallFault): boolean {
+export function isFinalFault({ code, reason }: CallFault): boolean {
   switch (code) {
     case GrpcCode.unavailable:
     case GrpcCode.resourceExhausted:
