@@ -118,16 +118,16 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
     id: "read-without-a-round",
     breaks: "a strong read shows what a leader had that is none any more",
     file: `${SHARDS}/raft/raft-shard.ts`,
-    find: "const after = isStrong ? (): void => this.readNewest(done) : (): void => done(undefined);",
-    replace: "const after = (): void => (isStrong ? done(undefined) : done(undefined));",
+    find: "const read = isStrong ? (): void => this.readLinearizable(done) : (): void => done(undefined);",
+    replace: "const read = (): void => (isStrong ? done(undefined) : done(undefined));",
     killers: [SEEDS],
   },
   {
     id: "repetition-is-another-write",
     breaks: "a request that is sent again is carried out again",
     file: `${SHARDS}/raft/raft-machine.ts`,
-    find: "    if (identity === undefined) return this.write(command, at, state);",
-    replace: "    if (identity !== null) return this.write(command, at, state);",
+    find: "    if (identity === undefined) return this.executeWrite(command, at, state);",
+    replace: "    if (identity !== null) return this.executeWrite(command, at, state);",
     killers: [
       inMachine(
         "a write of a session runs once, over a restart too, and is forgotten when it is settled",

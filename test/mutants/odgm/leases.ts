@@ -63,7 +63,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     id: "decided-key-ignores-its-own-sends",
     breaks: "a result replaces a queued call, and leaves that call's index entry behind",
     file: `${SHARDS}/raft/raft-machine.ts`,
-    find: "if (storesOtherCalls(asked)) decided &&= decidedResultOf(asked, state);",
+    find: "if (storesOtherCalls(request)) newResult &&= decidedResultOf(request, state);",
     replace: "",
     killers: [inDecisions("a commit that queues a call under its own id ends like any other")],
   },

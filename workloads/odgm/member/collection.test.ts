@@ -92,7 +92,7 @@ async function reassignedAfterFailure(host: CollectionHost): Promise<ServedColle
 it("a failed replica of a reassigned partition keeps its data, and calls are forwarded", async () => {
   const host = await hostOf();
   const served = await reassignedAfterFailure(host);
-  const found = [served.ownerOf(0).kind, host.groups.holds(GROUP)];
+  const found = [served.ownerOf(0).kind, host.groups.hasReplica(GROUP)];
   served.close();
   host.groups.close();
   await host.committer.drain();
@@ -123,7 +123,7 @@ it.each([
   if (isClosed) served.close();
   await setImmediate();
   await host.committer.drain();
-  const found = [host.groups.group(GROUP) !== undefined, host.groups.holds(GROUP)];
+  const found = [host.groups.group(GROUP) !== undefined, host.groups.hasReplica(GROUP)];
   served.close();
   host.groups.close();
   await host.committer.drain();

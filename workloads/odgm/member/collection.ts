@@ -406,7 +406,7 @@ export class ServedCollection {
       known.remove();
     }
     const number = this.#position * PARTITIONS_MAX + partition;
-    if (!isHere && !groups.holds(number as GroupId)) return undefined;
+    if (!isHere && !groups.hasReplica(number as GroupId)) return undefined;
     const shard = this.#raftShards.get(partition) ?? this.#openRaft(partition, number, settings);
     return isHere || !shard.hasFailed ? shard : undefined;
   }

@@ -101,7 +101,7 @@ export class FixedMember {
       ...node,
       client: createGrpcClient(FixedMembers, member.peers.targetOf(node.address)),
     }));
-    member.withhold(refuse("NO_GENERATION", NOT_GREETED));
+    member.stopServing(refuse("NO_GENERATION", NOT_GREETED));
   }
 
   /** Why the member refuses all calls; undefined while it serves. */
@@ -236,7 +236,7 @@ export class FixedMember {
 
   #refuse({ kind, message }: Exclude<RosterStep, { kind: "member" }>): void {
     const { reason, level } = REFUSALS[kind];
-    this.#member.withhold(refuse(reason, message));
+    this.#member.stopServing(refuse(reason, message));
     this.#problem = message;
     this.#report(level, "not serving", [message]);
   }

@@ -19,14 +19,14 @@ export function answerGroup(member: Member, call: DataCall, respond: Responder):
     throw refuse("INCARNATION_MISMATCH", `this store is not ${to} but another one`);
   }
   if (partition === CONTACT) {
-    respond.ok([encodeContact(member.served?.generation ?? 0n)]);
+    respond.ok([encodeContact(member.appliedSpec?.generation ?? 0n)]);
     return;
   }
   if (partition === EVERY_GROUP) {
     member.receiveForGroups(from, payload, (answer) => respond.ok([answer]));
     return;
   }
-  const served = member.replicated(collection);
+  const served = member.collectionForReplication(collection);
   const owner = served.ownerOf(partition);
   if (owner.kind === "remote") {
     throw served.wrongPartition(`partition ${partition} has no replica here`, partition);

@@ -22,7 +22,7 @@ import { memberClock } from "../base/member-clock.ts";
 import { nodeTimers } from "../base/timers.ts";
 import { MetaGroup } from "../meta/meta-group.ts";
 import type { ProposeOutcome } from "../meta/meta-log.ts";
-import { canLearnAnew } from "../meta/replicas.ts";
+import { canResync } from "../meta/replicas.ts";
 import { contentDigest, decodeSpec, encodeSpec } from "../meta/spec.ts";
 import type { ClockGate } from "../raft/clock-probes.ts";
 import { GroupHost } from "../raft/host.ts";
@@ -70,14 +70,17 @@ export class Member {
   /** Set by the first generation of a grid. `#collections` then mirrors its classes. */
   #grid: { readonly spec: CollectionSpec; readonly classes: GridClasses } | undefined;
   readonly #watchers = new Set<() => void>();
-  #state: DataDirState = { kind: "empty" };
-  #open: OpenStore | undefined;
+  /** The state of the data folder. `#openDataDirState` sets it at the start and after `format`. */
+  #dataDirState: DataDirState = { kind: "empty" };
+  /** Set once the store is formatted and open, and never reset. */
+  #storage: OpenStore | undefined;
   #closing = false;
-  /** Why a fixed member serves nothing. Set by `withhold`, reset by `serveFixed`. */
-  #withheld: GrpcFailure | undefined;
+  /** Why a fixed member serves nothing. Set by `stopServing`, reset by `serveFixed`. */
+  #stoppedReason: GrpcFailure | undefined;
+  /** The time of `performance.now()` until which it refuses leadership. Set by `resign`. */
   #resignedUntilMs = 0;
   /** Changes of the served collections run one at a time. */
-  readonly #changes = new SerialQueue();
+  readonly #changeQueue = new SerialQueue();
 
   private constructor(options: MemberOptions) {
     this.#options = options;
@@ -88,13 +91,13 @@ export class Member {
   /** Opens the folder and serves the last generation that was applied here, if there is one. */
   static async start(options: MemberOptions): Promise<Member> {
     const member = new Member(options);
-    await member.#enter(await options.dataDir.open(options.owner));
+    await member.#openDataDirState(await options.dataDir.open(options.owner));
     return member;
   }
 
   /** The state of the store: empty, ready, foreign or refused. */
   get storeView(): StoreView {
-    const state = this.#state;
+    const state = this.#dataDirState;
     switch (state.kind) {
       case "ready":
         return { kind: "ready", format: state.format };
@@ -124,7 +127,7 @@ export class Member {
   }
 
   /** The generation that was applied last: that of its grid, or else of its first collection. */
-  get served(): CollectionSpec | undefined {
+  get appliedSpec(): CollectionSpec | undefined {
     return this.#grid?.spec ?? this.collections[0]?.spec;
   }
 
@@ -133,7 +136,7 @@ export class Member {
    * that group.
    */
   get metaGeneration(): bigint {
-    return this.#open?.meta?.generation ?? 0n;
+    return this.#storage?.meta?.generation ?? 0n;
   }
 
   /**
@@ -141,26 +144,26 @@ export class Member {
    * meta group.
    */
   get committed(): CollectionSpec | undefined {
-    return this.#open?.meta?.committed;
+    return this.#storage?.meta?.committed;
   }
 
   /** The status of this member's replica of the meta group; undefined if it has none. */
   get metaStatus(): RaftStatus | undefined {
-    return this.#open?.meta?.status;
+    return this.#storage?.meta?.status;
   }
 
   /** Bytes of the disk and how many are used, as of the last sample. */
-  get storageLevel(): { readonly capacityBytes: number; readonly usedBytes: number } {
-    return this.#open?.guard.level ?? { capacityBytes: 0, usedBytes: 0 };
+  get diskUsage(): { readonly capacityBytes: number; readonly usedBytes: number } {
+    return this.#storage?.guard.level ?? { capacityBytes: 0, usedBytes: 0 };
   }
 
   /** Whether a write may make the store larger. */
   get mayGrow(): boolean {
-    return this.#open !== undefined && !this.#open.guard.isFull;
+    return this.#storage !== undefined && !this.#storage.guard.isFull;
   }
 
   /** The engine, once it has all writes that shards have applied. A backup reads it. */
-  async settledEngine(): Promise<OpenStore["engine"]> {
+  async drainedEngine(): Promise<OpenStore["engine"]> {
     const { host, engine } = this.#requireStore();
     await host.committer.drain();
     return engine;
@@ -178,7 +181,7 @@ export class Member {
     const found = this.#collections.get(name);
     if (found !== undefined && !found.spec.disabled && !found.spec.resting) return found;
     if (found !== undefined) throw refuse("CLASS_DISABLED", `class ${name} is disabled`);
-    if (this.#withheld !== undefined) throw this.#withheld;
+    if (this.#stoppedReason !== undefined) throw this.#stoppedReason;
     if (name === this.owner.collection || packageOf(name) === this.#options.gridOf) {
       throw refuse("NO_GENERATION", `class ${name} has no generation here yet`);
     }
@@ -189,26 +192,26 @@ export class Member {
    * Like {@link Member.collection}, but for messages between replicas, which a resting class also
    * exchanges.
    */
-  replicated(name: string): ServedCollection {
+  collectionForReplication(name: string): ServedCollection {
     const found = this.#closing ? undefined : this.#collections.get(name);
     return found?.spec.resting === true ? found : this.collection(name);
   }
 
   /** Throws OVERLOADED while too many writes wait for the disk. */
-  requireRoom(): void {
-    if (this.#open?.host.committer.isOverloaded !== true) return;
+  requireNotOverloaded(): void {
+    if (this.#storage?.host.committer.isOverloaded !== true) return;
     throw refuse("OVERLOADED", "too many writes wait for the disk");
   }
 
   /** Incarnation of the store; empty before it is formatted. */
   get incarnation(): string {
-    return this.#open?.format.incarnation ?? "";
+    return this.#storage?.format.incarnation ?? "";
   }
 
   /** Names the history that the store serves; empty while it serves no generation. */
   get founder(): string {
-    const { served } = this;
-    return served === undefined ? "" : founderOf(served, this.#open?.format.identity ?? "");
+    const spec = this.appliedSpec;
+    return spec === undefined ? "" : founderOf(spec, this.#storage?.format.identity ?? "");
   }
 
   /** Objects per shard of this member. Shard ids count from 1, as upstream's do. */
@@ -230,8 +233,8 @@ export class Member {
 
   /** Formats an empty store and returns its incarnation. Idempotent for the same owner. */
   format(owner: Owner, identity: string): Promise<string> {
-    return this.#changes.run(async () => {
-      const state = this.#state;
+    return this.#changeQueue.run(async () => {
+      const state = this.#dataDirState;
       const { collection, ordinal } = this.owner;
       if (owner.collection !== collection || owner.ordinal !== ordinal) {
         throw refuse("WRONG_MEMBER", `this is member ${ordinal} of ${collection}`);
@@ -244,37 +247,37 @@ export class Member {
       }
       if (state.kind !== "empty") throw refuse("STORE_FORMATTED", state.message);
       const formatted = await this.#options.dataDir.format(owner, identity);
-      await this.#enter(formatted);
+      await this.#openDataDirState(formatted);
       return formatted.format.incarnation;
     });
   }
 
   /** See {@link MetaLog.propose}. Throws NOT_META_VOTER. */
-  async propose(expected: bigint, wanted: CollectionSpec): Promise<ProposeOutcome> {
+  async propose(expected: bigint, proposed: CollectionSpec): Promise<ProposeOutcome> {
     const meta = this.requireMeta();
-    this.#requireOwn(wanted);
-    return await meta.propose(expected, wanted);
+    this.#requireOwnGeneration(proposed);
+    return await meta.propose(expected, proposed);
   }
 
   /** See {@link MetaLog.adopt}. Throws NOT_META_VOTER. */
   async adoptGeneration(spec: CollectionSpec): Promise<ProposeOutcome> {
     const meta = this.requireMeta();
-    this.#requireOwn(spec);
+    this.#requireOwnGeneration(spec);
     return await meta.adopt(spec);
   }
 
   /** Gives up the leadership of all Raft groups and refuses it for `forMs`. 0 ends the refusal. */
   resign(forMs: number): void {
     this.#resignedUntilMs = performance.now() + forMs;
-    this.#open?.host.groups.resign(forMs);
-    this.#changed();
+    this.#storage?.host.groups.resign(forMs);
+    this.#notifyWatchers();
   }
 
   /** The host of its Raft groups; undefined before the store is open. */
   get groups():
     | Pick<GroupHost, "clockProbes" | "departure" | "isStalled" | "needsRestart" | "stats">
     | undefined {
-    return this.#open?.host.groups;
+    return this.#storage?.host.groups;
   }
 
   /** See {@link Member.resign}. */
@@ -284,9 +287,9 @@ export class Member {
 
   /** Serves this generation from now on and after a restart. Returns the generation in force. */
   apply(spec: CollectionSpec): Promise<bigint> {
-    return this.#changes.run(async () => {
+    return this.#changeQueue.run(async () => {
       const { host, format, meta } = this.#requireStore();
-      this.#requireOwn(spec);
+      this.#requireOwnGeneration(spec);
       const served = this.#grid?.spec ?? this.#collections.get(spec.collection)?.spec;
       const current = served?.generation ?? 0n;
       if (spec.generation === 0n) throw refuse("INVALID_SPEC", "generation is 0");
@@ -304,7 +307,7 @@ export class Member {
       if (fork !== undefined) throw refuse("OTHER_HISTORY", fork);
       requireReadableSettings(spec, host.events);
       this.#checkIncarnation(spec, format);
-      await prepare(spec);
+      await loadShardLibraries(spec);
       if (spec.objectIds === "Exact") await this.#options.dataDir.allowExactIds();
       if (spec.grid !== undefined) await host.allowExtendedFormat();
       if (spec.sites.length > 0) await this.#options.dataDir.allowSites();
@@ -322,7 +325,7 @@ export class Member {
       ]);
       this.#serve(host, spec);
       await meta?.serve(spec);
-      this.#changed();
+      this.#notifyWatchers();
       return spec.generation;
     });
   }
@@ -332,7 +335,7 @@ export class Member {
    * Their order is kept, because it is part of the shard numbers.
    */
   adopt(specs: readonly CollectionSpec[]): Promise<void> {
-    return this.#changes.run(async () => {
+    return this.#changeQueue.run(async () => {
       const { host } = this.#requireStore();
       assert(this.#collections.size === 0, "collections are adopted once");
       for (const spec of specs) {
@@ -340,7 +343,7 @@ export class Member {
         if (problem === undefined) continue;
         throw refuse(problem.reason, `collection ${spec.collection}: ${problem.message}`);
       }
-      for (const spec of specs) await prepare(spec);
+      for (const spec of specs) await loadShardLibraries(spec);
       await host.store.commit([
         recordOfNames(specs.map((spec) => spec.collection)),
         ...specs.map((spec) => {
@@ -352,7 +355,7 @@ export class Member {
         }),
       ]);
       for (const spec of specs) this.#serve(host, spec);
-      this.#changed();
+      this.#notifyWatchers();
     });
   }
 
@@ -360,28 +363,28 @@ export class Member {
    * For a fixed member: serves these generations. They are not stored, and their order is fixed.
    */
   serveFixed(specs: readonly CollectionSpec[]): Promise<void> {
-    return this.#changes.run(async () => {
+    return this.#changeQueue.run(async () => {
       const { host } = this.#requireStore();
       for (const spec of specs) {
         assert(checkSpec(spec) === undefined, "the configuration of a fixed member was checked");
-        await prepare(spec);
+        await loadShardLibraries(spec);
       }
-      // A shard that `withhold` has closed must find its last writes when it opens again.
+      // A shard that `stopServing` has closed must find its last writes when it opens again.
       await host.committer.drain();
       for (const spec of specs) this.#serve(host, spec);
-      this.#withheld = undefined;
-      this.#changed();
+      this.#stoppedReason = undefined;
+      this.#notifyWatchers();
     });
   }
 
   /**
    * For a fixed member: closes its collections, if it has any, and refuses calls with this failure.
    */
-  withhold(refusal: GrpcFailure): void {
-    this.#withheld = refusal;
+  stopServing(refusal: GrpcFailure): void {
+    this.#stoppedReason = refusal;
     for (const collection of this.#collections.values()) collection.close();
     this.#collections.clear();
-    this.#changed();
+    this.#notifyWatchers();
   }
 
   /** The store, for system records. Throws a refusal if the store is not open. */
@@ -398,12 +401,12 @@ export class Member {
 
   /** The gate to this member's time; undefined before the store is open. */
   get clockGate(): ClockGate | undefined {
-    return this.#open?.host.groups.clockProbes;
+    return this.#storage?.host.groups.clockProbes;
   }
 
   /** Statistics of the local Raft groups; undefined before the store is open. */
   get groupStats(): HostStats | undefined {
-    return this.#open?.host.groups.stats();
+    return this.#storage?.host.groups.stats();
   }
 
   /** Calls back when the generation or store state changes. Returns a function to unsubscribe. */
@@ -414,40 +417,40 @@ export class Member {
 
   /** Notifies the watchers that the member's status has changed. */
   noteChange(): void {
-    this.#changed();
+    this.#notifyWatchers();
   }
 
   /** Refuses new calls, waits for pending writes, and closes the store. */
   async close(): Promise<void> {
     this.#closing = true;
-    await this.#changes.drained();
+    await this.#changeQueue.drained();
     for (const collection of this.#collections.values()) collection.close();
     await this.#grid?.classes.close();
-    await this.#open?.meta?.close();
-    this.#open?.host.groups.close();
-    await this.#open?.host.committer.close();
-    this.#open?.guard.close();
+    await this.#storage?.meta?.close();
+    this.#storage?.host.groups.close();
+    await this.#storage?.host.committer.close();
+    this.#storage?.guard.close();
     await this.#options.dataDir.close();
   }
 
-  async #enter(found: DataDirState): Promise<void> {
+  async #openDataDirState(found: DataDirState): Promise<void> {
     const state = await this.#openDamaged(found);
     if (state.kind !== "ready") {
-      this.#state = state;
+      this.#dataDirState = state;
       if (state.kind === "empty") return;
       const { kind, message } = state;
       this.#options.log.error("store refused", { kind, reason: message });
       return;
     }
     try {
-      this.#open = await this.#openStore(state.format, state.store);
-      this.#state = state;
+      this.#storage = await this.#openStore(state.format, state.store);
+      this.#dataDirState = state;
     } catch (cause: unknown) {
       const message = errorReasons(cause);
-      this.#state = { kind: "refused", message };
+      this.#dataDirState = { kind: "refused", message };
       this.#options.log.error("store refused", { reason: message });
     }
-    this.#changed();
+    this.#notifyWatchers();
   }
 
   /** Opens a damaged store if all its partitions can be refetched from other replicas. */
@@ -456,17 +459,17 @@ export class Member {
     const { get, open } = state.damaged;
     const { collection, ordinal } = this.owner;
     const applied = get(systemKey(`applied/${collection}`));
-    if (applied === undefined || !canLearnAnew(decodeSpec(applied.value), ordinal)) return state;
+    if (applied === undefined || !canResync(decodeSpec(applied.value), ordinal)) return state;
     const { message: reason } = state;
     this.#options.log.error("the store is damaged: its groups resynchronize", { reason });
     return open();
   }
 
-  async #openStore(format: FormatRecord, raw: KvEngine): Promise<OpenStore> {
+  async #openStore(format: FormatRecord, engine: KvEngine): Promise<OpenStore> {
     const { log, metrics, dataDir, owner, events, feedBytes, fixedOrdinal } = this.#options;
-    const wrote = (bytes: number): void => this.#open?.guard.wrote(bytes);
-    observeStore(metrics.registry, raw);
-    const store = guardStore(raw, this.#options.onStoreFailure, wrote);
+    const onWrite = (bytes: number): void => this.#storage?.guard.wrote(bytes);
+    observeStore(metrics.registry, engine);
+    const store = guardStore(engine, this.#options.onStoreFailure, onWrite);
     const committer = new Committer(store, { observer: metrics, log });
     const standalone = owner.collection === STANDALONE_OWNER.collection;
     const ordinal = standalone ? undefined : (fixedOrdinal ?? owner.ordinal);
@@ -474,7 +477,7 @@ export class Member {
     const hasher = xxh3Direct;
     // The incarnation names the member in all its groups.
     const groups = new GroupHost(incarnation as MemberId, {
-      onStall: () => this.#changed(),
+      onStall: () => this.#notifyWatchers(),
       store,
       committer,
       links: groupLinks(this.peers, incarnation as MemberId),
@@ -486,7 +489,7 @@ export class Member {
       log,
       observer: metrics,
     });
-    groups.damage = raw.damage?.message;
+    groups.damage = engine.damage?.message;
     const host: CollectionHost = {
       store,
       committer,
@@ -500,17 +503,17 @@ export class Member {
       feedBytes,
       allowExtendedFormat: () => dataDir.allowExtendedFormat(),
       allowCallFormat: (format) => dataDir.allowCallFormat(format),
-      onChange: () => this.#changed(),
+      onChange: () => this.#notifyWatchers(),
     };
     const guard = new StorageGuard({
       folder: dataDir.path,
-      store: raw,
+      store: engine,
       limit: this.#options.storageLimit,
       capacityBytes: this.#options.storageCapacityBytes,
       log,
       onChange: (disk) => {
         groups.setDisk(disk);
-        this.#changed();
+        this.#notifyWatchers();
       },
     });
     await guard.sample();
@@ -518,7 +521,7 @@ export class Member {
       const applied = store.get(systemKey(`applied/${name}`));
       if (applied === undefined) continue;
       const spec = decodeSpec(applied.value);
-      await prepare(spec);
+      await loadShardLibraries(spec);
       this.#serve(host, spec);
     }
     const hasOperator = !standalone && fixedOrdinal === undefined;
@@ -526,25 +529,25 @@ export class Member {
     if (groups.damage !== undefined) {
       // Every group has durably discarded its old state, so none relies on the lost writes.
       await committer.drain();
-      await raw.clearDamage();
+      await engine.clearDamage();
       groups.damage = undefined;
     }
-    return { format, host, engine: raw, guard, meta };
+    return { format, host, engine: engine, guard, meta };
   }
 
   #otherMembers(): readonly MemberId[] | undefined {
-    return this.served?.members
+    return this.appliedSpec?.members
       .map(({ incarnation }) => incarnation as MemberId)
       .filter((incarnation) => incarnation !== "" && incarnation !== this.incarnation);
   }
 
   async #openMeta({ groups, store }: CollectionHost, identity: string): Promise<MetaGroup> {
     const { collection, ordinal } = this.owner;
-    const onChange = (): void => this.#changed();
+    const onChange = (): void => this.#notifyWatchers();
     const meta = new MetaGroup({ host: groups, store, collection, ordinal, identity, onChange });
     await meta.start();
-    const { served } = this;
-    if (served !== undefined) await meta.serve(served);
+    const { appliedSpec } = this;
+    if (appliedSpec !== undefined) await meta.serve(appliedSpec);
     return meta;
   }
 
@@ -578,16 +581,16 @@ export class Member {
 
   #checkIncarnation(spec: CollectionSpec, format: FormatRecord): void {
     const self = spec.members.find((member) => member.ordinal === this.owner.ordinal);
-    const known = self?.incarnation ?? "";
-    if (known === "" || known === format.incarnation) return;
+    const expected = self?.incarnation ?? "";
+    if (expected === "" || expected === format.incarnation) return;
     throw refuse(
       "INCARNATION_MISMATCH",
-      `the generation names incarnation ${known}, this store is ${format.incarnation}`,
+      `the generation names incarnation ${expected}, this store is ${format.incarnation}`,
     );
   }
 
   #requireStore(): OpenStore {
-    if (this.#open !== undefined) return this.#open;
+    if (this.#storage !== undefined) return this.#storage;
     const view = this.storeView;
     const message = view.kind === "ready" ? "the store is not open" : view.message;
     throw refuse(view.kind === "empty" ? "STORE_EMPTY" : "STORE_REFUSED", message);
@@ -601,29 +604,29 @@ export class Member {
   }
 
   /** Throws WRONG_MEMBER or OTHER_HISTORY unless the generation is one for this store. */
-  #requireOwn(spec: CollectionSpec): void {
+  #requireOwnGeneration(spec: CollectionSpec): void {
     const { collection: name, grid, package: packageName } = spec;
     const { collection } = this.owner;
     const { gridOf } = this.#options;
     if (gridOf !== (grid && packageName)) {
-      const what = gridOf === undefined ? "no member of a grid" : `a member of a grid of ${gridOf}`;
-      throw refuse("WRONG_MEMBER", `this is ${what}`);
+      const role = gridOf === undefined ? "no member of a grid" : `a member of a grid of ${gridOf}`;
+      throw refuse("WRONG_MEMBER", `this is ${role}`);
     }
     if (collection !== name && collection !== STANDALONE_OWNER.collection) {
       throw refuse("WRONG_MEMBER", `this is a member of ${collection}, not of ${name}`);
     }
     const { identity } = this.#requireStore().format;
-    const problem = historyProblem({ identity, held: this.served ?? this.committed }, spec);
+    const problem = historyProblem({ identity, held: this.appliedSpec ?? this.committed }, spec);
     if (problem !== undefined) throw refuse("OTHER_HISTORY", problem);
   }
 
-  #changed(): void {
+  #notifyWatchers(): void {
     for (const watcher of this.#watchers) watcher();
   }
 }
 
 /** Loads the libraries that the shards of this generation need. */
-async function prepare(spec: CollectionSpec): Promise<void> {
+async function loadShardLibraries(spec: CollectionSpec): Promise<void> {
   const specs = spec.grid?.classes.map((one) => one.spec) ?? [spec];
   if (specs.some((one) => one?.shardType === "Mst")) await loadDocuments();
 }

@@ -256,7 +256,7 @@ describe("a group of three voters", () => {
     expect(await village.reached(3n)).toBe(A);
     await village.grid.time.until(() => !replica.takesPart, "it has learned of its removal");
     await village.ends(village.of(C).serve(committed));
-    expect(host.holds(META_GROUP)).toBe(false);
+    expect(host.hasReplica(META_GROUP)).toBe(false);
   });
 
   it("replaces a failed voter that is named again before its removal is confirmed", async () => {
@@ -281,10 +281,10 @@ describe("a group of three voters", () => {
     await village.reached(3n);
     const { committed } = village.of(A);
     assert(committed !== undefined && host !== undefined, "the generation is committed");
-    expect(host.holds(META_GROUP)).toBe(true);
+    expect(host.hasReplica(META_GROUP)).toBe(true);
     village.grid.isolate(C, false);
     await village.grid.time.until(() => village.of(C).status === undefined, "it knows it is out");
-    expect(host.holds(META_GROUP)).toBe(false);
+    expect(host.hasReplica(META_GROUP)).toBe(false);
   });
 
   it("keeps a removed voter's log until it serves the generation that has removed it", async () => {
@@ -350,7 +350,7 @@ describe("a former voter that has missed its removal", () => {
     expect([former.generation, former.status?.leader]).toEqual([3n, ""]);
     await village.ends(former.abandon(3n));
     expect(former).toMatchObject({ generation: 0n, status: undefined });
-    expect(village.grid.members.get(B)?.host.holds(META_GROUP)).toBe(false);
+    expect(village.grid.members.get(B)?.host.hasReplica(META_GROUP)).toBe(false);
     await village.start(D, 0);
     expect((await village.ends(village.of(D).adopt(served))).kind).toBe("committed");
     await village.bring(D, 3n, spec([D, B, C], [D, B, C]));

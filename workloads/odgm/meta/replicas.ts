@@ -65,14 +65,12 @@ export function retiringOf(spec: CollectionSpec, partition: number): readonly Co
  * Whether this member can refetch data that its store has lost: each of its partitions has other
  * replicas, and it is not the only one that keeps the generations.
  */
-export function canLearnAnew(spec: CollectionSpec, ordinal: number): boolean {
+export function canResync(spec: CollectionSpec, ordinal: number): boolean {
   const self = spec.members.find((member) => member.ordinal === ordinal)?.id;
   const [voter, ...others] = spec.metaVoters;
   if (voter !== undefined && voter === self && others.length === 0) return false;
   if (spec.grid !== undefined) {
-    return spec.grid.classes.every(
-      (one) => one.spec === undefined || canLearnAnew(one.spec, ordinal),
-    );
+    return spec.grid.classes.every((one) => one.spec === undefined || canResync(one.spec, ordinal));
   }
   return spec.partitions.every((entry) => {
     const holding = [...entry.members, ...entry.retiring];

@@ -39,7 +39,7 @@ it.each([
   ["hub/ns/system/gateway", []],
 ])("the admin port lets %s call %j", (name, want) => {
   const admits = adminAdmission(TLS, {
-    served: withSites("own", "edge", "lost"),
+    appliedSpec: withSites("own", "edge", "lost"),
     committed: undefined,
   });
   const allowed = METHODS.filter((one) => admits(`spiffe://${name}`, `/oaas.OdgmAdmin/${one}`));
@@ -63,7 +63,7 @@ it.each([
     ["lost", "cart"],
   ] as const;
   const sites = places.map(([cluster, one]) => ({ cluster, namespace: "shop", name: one }));
-  const admits = linkAdmission(TLS, { served: create(CollectionSpecSchema, { sites }) });
+  const admits = linkAdmission(TLS, { appliedSpec: create(CollectionSpecSchema, { sites }) });
   expect(admits(`spiffe://${name}`, "/oaas.Link/Exchange")).toBe(want);
 });
 
@@ -74,16 +74,19 @@ it.each([
   ["the first generation omits it", undefined, withSites("own"), false],
   ["its site has left", withSites("own"), withSites("own"), false],
 ])("a peer's operator asks for the status while %s", (_when, served, committed, want) => {
-  const admits = adminAdmission(TLS, { served, committed });
+  const admits = adminAdmission(TLS, { appliedSpec: served, committed });
   expect(admits("spiffe://edge/ns/system/operator", "/oaas.OdgmAdmin/WatchStatus")).toBe(want);
 });
 
-it.each(["served", "committed"] as const)("a new %s generation reviews open calls", (which) => {
-  const watch = jest.fn((_changed: () => void) => () => undefined);
-  const member = { served: withSites(), committed: withSites(), watch };
-  const readmit = jest.fn();
-  readmitOnNewGenerations({ readmit }, member);
-  member[which] = withSites("own");
-  for (let change = 0; change < 2; change += 1) watch.mock.calls[0]?.[0]();
-  expect(readmit).toHaveBeenCalledTimes(1);
-});
+it.each(["appliedSpec", "committed"] as const)(
+  "a new generation in %s reviews open calls",
+  (which) => {
+    const watch = jest.fn((_changed: () => void) => () => undefined);
+    const member = { appliedSpec: withSites(), committed: withSites(), watch };
+    const readmit = jest.fn();
+    readmitOnNewGenerations({ readmit }, member);
+    member[which] = withSites("own");
+    for (let change = 0; change < 2; change += 1) watch.mock.calls[0]?.[0]();
+    expect(readmit).toHaveBeenCalledTimes(1);
+  },
+);

@@ -20,7 +20,7 @@ interface Trust extends Pick<MemberTls, "adminIdentity" | "linkIdentities"> {
   readonly folder: Pick<MemberTls["folder"], "peers">;
 }
 
-type Generations = Pick<Member, "served" | "committed">;
+type Generations = Pick<Member, "appliedSpec" | "committed">;
 
 /**
  * Admits clients to port 8082. The cluster's own operator may call every method; see
@@ -34,7 +34,7 @@ export function adminAdmission({ folder, adminIdentity }: Trust, member: Generat
     const peers = folder.peers();
     if (!mayAdminister(peers, identity, path.slice(path.lastIndexOf("/") + 1))) return false;
     if (trustedPeerOf(peers, identity)?.isHub === true) return true;
-    const sites = [member.served, member.committed].flatMap((spec) => spec?.sites ?? []);
+    const sites = [member.appliedSpec, member.committed].flatMap((spec) => spec?.sites ?? []);
     const caller = clusterOfIdentity(identity);
     return sites.length === 0 || sites.some(({ cluster }) => cluster === caller);
   };
@@ -43,12 +43,12 @@ export function adminAdmission({ folder, adminIdentity }: Trust, member: Generat
 /** Admits to port 8081 the members of all sites, and the gateways of their clusters. */
 export function linkAdmission(
   { folder, linkIdentities }: Trust,
-  member: Pick<Member, "served">,
+  member: Pick<Member, "appliedSpec">,
 ): Admission {
   const ownCluster = clusterOfIdentity(linkIdentities[0] ?? "");
   return (identity) => {
     if (linkIdentities.includes(identity)) return true;
-    const members = (member.served?.sites ?? []).map(siteIdentityOf);
+    const members = (member.appliedSpec?.sites ?? []).map(siteIdentityOf);
     if (clusterOfIdentity(identity) === ownCluster) return members.includes(identity);
     return mayLink(folder.peers(), identity, members);
   };
@@ -59,10 +59,10 @@ export function readmitOnNewGenerations(
   server: Pick<GrpcServer, "readmit">,
   member: Generations & Pick<Member, "watch">,
 ): void {
-  let { served, committed } = member;
+  let { appliedSpec, committed } = member;
   member.watch(() => {
-    if (member.served === served && member.committed === committed) return;
-    ({ served, committed } = member);
+    if (member.appliedSpec === appliedSpec && member.committed === committed) return;
+    ({ appliedSpec, committed } = member);
     server.readmit();
   });
 }

@@ -54,7 +54,7 @@ export function callersOf({ folder, linkIdentities }: MemberTls, member: Member)
   );
   const [own = "", ...gateways] = linkIdentities;
   const ownNamespace = namespaceOfMember(own);
-  const sites = (): readonly CollectionSite[] => member.served?.sites ?? [];
+  const sites = (): readonly CollectionSite[] => member.appliedSpec?.sites ?? [];
   return {
     namespace: ownNamespace,
     issue: (cls) => credentials.issue(cls),

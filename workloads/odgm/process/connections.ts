@@ -21,11 +21,11 @@ export function checkConnections(member: Member, config: OdgmConfig): Connection
   if (config.role.kind !== "member" || config.isInPod !== true) return undefined;
   const { ordinal } = config.role;
   const gateway = config.isPrivate === true ? undefined : config.gateway;
-  let spec = member.served;
+  let spec = member.appliedSpec;
   let targets = checkedTargetsOf(spec, ordinal, gateway);
   const current = (): readonly CheckedTarget[] => {
-    if (member.served?.generation === spec?.generation) return targets;
-    spec = member.served;
+    if (member.appliedSpec?.generation === spec?.generation) return targets;
+    spec = member.appliedSpec;
     targets = checkedTargetsOf(spec, ordinal, gateway);
     return targets;
   };

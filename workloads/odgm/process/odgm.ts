@@ -337,8 +337,8 @@ function observeMember(metrics: OdgmMetrics, member: Member): void {
         return { collection: collection.name, partition, objects, ...lagOf(shard) };
       }),
     ),
-    storage: member.storageLevel,
-    generation: member.served?.generation ?? 0n,
+    storage: member.diskUsage,
+    generation: member.appliedSpec?.generation ?? 0n,
     full: member.storeView.kind === "ready" && !member.mayGrow,
     groups: member.groupStats,
     clockSkewMs: memberClock.skewMs,

@@ -45,7 +45,7 @@ export function observeSites(registry: Registry, member: Member): void {
 }
 
 function seriesOf(member: Member, valueOf: SiteValue) {
-  const spec = member.served;
+  const spec = member.appliedSpec;
   if (spec === undefined) return [];
   const environment = siteOf(spec, member.owner.ordinal)?.environment ?? "";
   return member.peers.contacts.sites.flatMap((view) => {

@@ -12,7 +12,7 @@
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import { MemberClock, SAMPLE_ERROR_MS } from "../base/member-clock.ts";
-import type { PeerNote } from "./frames.ts";
+import type { PeerStatus } from "./frames.ts";
 import { decodeClockAnswer, encodeAnswer, encodeClockAnswer, encodeMessage } from "./frames.ts";
 import type { GroupWorld } from "./ports.ts";
 
@@ -104,9 +104,9 @@ export class ClockProbes {
   }
 
   /** The answer to a peer's question. */
-  answer(note: PeerNote): Uint8Array {
+  answer(status: PeerStatus): Uint8Array {
     const reading = this.#clock?.reading();
-    return reading === undefined ? encodeAnswer(note, false) : encodeClockAnswer(reading);
+    return reading === undefined ? encodeAnswer(status, false) : encodeClockAnswer(reading);
   }
 
   /** Takes the API server's time; see {@link MemberClock.witness}. */
@@ -116,7 +116,7 @@ export class ClockProbes {
   }
 
   /** Starts a round if one is due. It asks `raftPeers` and the members of the generation. */
-  tick(nowMs: number, raftPeers: Iterable<MemberId>, note: () => PeerNote): void {
+  tick(nowMs: number, raftPeers: Iterable<MemberId>, status: () => PeerStatus): void {
     const clock = this.#clock;
     if (clock === undefined) return;
     if (nowMs - this.#askedAtMs < (this.#isChecked ? ROUND_MS : FIRST_ROUND_MS)) return;
@@ -124,12 +124,12 @@ export class ClockProbes {
     if (others === undefined) this.#startedAtMs = nowMs;
     const peers = new Set([...raftPeers, ...(others ?? [])]);
     if (peers.size > 0) this.#askedAtMs = nowMs;
-    for (const peer of peers) this.#ask(clock, peer, note());
+    for (const peer of peers) this.#ask(clock, peer, status());
     this.#logSkew(clock.skewMs);
   }
 
-  #ask(clock: MemberClock, peer: MemberId, note: PeerNote): void {
-    const payload = encodeMessage({ kind: "clock" }, note);
+  #ask(clock: MemberClock, peer: MemberId, status: PeerStatus): void {
+    const payload = encodeMessage({ kind: "clock" }, status);
     const message = { lane: "control", payload, timeoutMs: ROUND_TRIP_MS_MAX } as const;
     const sentAtMs = clock.monotonicMs();
     this.#world.links.send(peer, message, (answer) => {

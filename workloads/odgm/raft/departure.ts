@@ -31,8 +31,8 @@ const HOLD_MS: Readonly<Record<Hold, number>> = {
 /** `spared` if all groups keep a majority; otherwise the reason that had run out of time. */
 export type DepartureEnd = "spared" | Hold;
 
-/** Whether each member objects; undefined for one that has not answered. */
-type Objections = ReadonlyMap<MemberId, boolean | undefined>;
+/** Whether each member vetoes the shutdown; undefined for one that has not answered. */
+type Vetoes = ReadonlyMap<MemberId, boolean | undefined>;
 
 /** What a departure needs of its host. */
 export interface DepartureHost {
@@ -41,7 +41,7 @@ export interface DepartureHost {
   views(): readonly GroupView[];
   /** Members resign while they wait to leave. */
   isResigned(member: MemberId): boolean;
-  ask(member: MemberId, answered: (objects: boolean | undefined) => void): void;
+  ask(member: MemberId, answered: (isVeto: boolean | undefined) => void): void;
 }
 
 /** Both sides of the question whether a member may stop. */
@@ -57,8 +57,8 @@ export class Departure {
     this.#host = host;
   }
 
-  /** Answers a member that wants to stop. */
-  objectsTo(member: MemberId): boolean {
+  /** Answers a member that wants to stop: true tells it to stay for now. */
+  vetoesShutdownOf(member: MemberId): boolean {
     if (this.#state === "leaving") return true;
     if (this.#state !== "staying") {
       if (this.#host.self < member) return true;
@@ -88,34 +88,34 @@ export class Departure {
     }
   }
 
-  async #askVoters(): Promise<Objections> {
+  async #askVoters(): Promise<Vetoes> {
     const host = this.#host;
     this.#state = "asking";
     const voters = new Set(host.views().flatMap((view) => quorumsOf(view, host.self).flat()));
     voters.delete(host.self);
     const ask = (member: MemberId): Promise<[MemberId, boolean | undefined]> =>
-      new Promise((resolve) => host.ask(member, (objects) => resolve([member, objects])));
+      new Promise((resolve) => host.ask(member, (isVeto) => resolve([member, isVeto])));
     return new Map(await Promise.all([...voters].map(ask)));
   }
 
-  #judge(objections: Objections): Hold | undefined {
+  #judge(vetoes: Vetoes): Hold | undefined {
     const holds = this.#host
       .views()
       .filter(({ standing }) => standing !== "failed")
       .flatMap((view) =>
-        quorumsOf(view, view.self).map((voters) => this.#holdOf(view, voters, objections)),
+        quorumsOf(view, view.self).map((voters) => this.#holdOf(view, voters, vetoes)),
       );
     return HOLDS.find((hold) => holds.includes(hold));
   }
 
-  #holdOf(view: GroupView, voters: readonly MemberId[], objections: Objections): Hold | undefined {
+  #holdOf(view: GroupView, voters: readonly MemberId[], vetoes: Vetoes): Hold | undefined {
     const { self, leader } = view;
-    const agrees = (member: MemberId): boolean => objections.get(member) === false;
+    const agrees = (member: MemberId): boolean => vetoes.get(member) === false;
     const hasLeaderAgreed =
       leader === self ? !leaderNeeds(view, self) : leader !== undefined && agrees(leader);
     const isAgreed = hasLeaderAgreed && 2 * voters.filter(agrees).length > voters.length;
     if (isAgreed && this.#state === "asking") return undefined;
-    const heard = voters.filter((member) => objections.get(member) !== undefined);
+    const heard = voters.filter((member) => vetoes.get(member) !== undefined);
     if (2 * (heard.length + 1) <= voters.length) return "no-majority";
     return heard.every((member) => this.#host.isResigned(member)) ? "all-stopping" : "needed";
   }

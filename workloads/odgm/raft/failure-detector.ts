@@ -1,7 +1,7 @@
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import type { DiskRoom } from "../storage/disk-guard.ts";
-import type { PeerNote } from "./frames.ts";
+import type { PeerStatus } from "./frames.ts";
 
 /** A peer is pinged when nothing has been sent to it for this long. */
 const PING_MS = 250;
@@ -36,7 +36,7 @@ interface Peer {
   /** When the peer last came back from being down. Set by `recordReceived`. */
   backAtMs: number;
   /** The status (resignation and disk space) that the peer reported in its last message. */
-  note: PeerNote;
+  status: PeerStatus;
   unansweredBytes: number;
 }
 
@@ -69,7 +69,7 @@ export class FailureDetector {
         hasLostTwice: false,
         isDown: false,
         backAtMs: Number.NEGATIVE_INFINITY,
-        note: { isResigned: false, disk: "room" },
+        status: { isResigned: false, disk: "room" },
         unansweredBytes: 0,
       });
     }
@@ -81,20 +81,20 @@ export class FailureDetector {
    */
   recordReceived(
     member: MemberId,
-    note: PeerNote,
+    status: PeerStatus,
     nowMs: number,
   ): { readonly wasDown: boolean; readonly hasStatusChanged: boolean } {
     const peer = this.peers.get(member);
     if (peer === undefined) return { wasDown: false, hasStatusChanged: false };
     const wasDown = peer.isDown;
     const hasStatusChanged =
-      peer.note.isResigned !== note.isResigned || peer.note.disk !== note.disk;
+      peer.status.isResigned !== status.isResigned || peer.status.disk !== status.disk;
     if (wasDown) peer.backAtMs = nowMs;
     peer.heardAtMs = nowMs;
     peer.lostAtMs = undefined;
     peer.hasLostTwice = false;
     peer.isDown = false;
-    peer.note = note;
+    peer.status = status;
     return { wasDown, hasStatusChanged };
   }
 
@@ -143,20 +143,20 @@ export class FailureDetector {
   }
 
   isResigned(member: MemberId): boolean {
-    return this.peers.get(member)?.note.isResigned ?? false;
+    return this.peers.get(member)?.status.isResigned ?? false;
   }
 
   isSlow(member: MemberId): boolean {
-    return this.peers.get(member)?.note.isSlow === true;
+    return this.peers.get(member)?.status.isSlow === true;
   }
 
   diskOf(member: MemberId): DiskRoom {
-    return this.peers.get(member)?.note.disk ?? "room";
+    return this.peers.get(member)?.status.disk ?? "room";
   }
 
   /** True if any peer's disk is full. */
   get isAnyFull(): boolean {
-    for (const { note } of this.peers.values()) if (note.disk !== "room") return true;
+    for (const { status } of this.peers.values()) if (status.disk !== "room") return true;
     return false;
   }
 

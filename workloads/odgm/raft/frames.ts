@@ -1,9 +1,9 @@
 // Encodes the messages between the hosts of two members. Every message has an answer, which only
-// confirms its arrival (and for a part of a snapshot, whether it was accepted). Both carry a note
-// with the sender's status.
+// confirms its arrival (and for a part of a snapshot, whether it was accepted). Both carry the
+// sender's status.
 //
-//   message  | version u8 | kind u8 | note u8 | body |
-//   answer   | version u8 | note u8 | taken u8 |
+//   message  | version u8 | kind u8 | status u8 | body |
+//   answer   | version u8 | status u8 | accepted u8 |
 //            | version u8 | wallMs f64 | confirmedMs f64 or NaN |    the answer to `clock`
 //   removed  | group varint |
 //   failed   | group varint |
@@ -46,7 +46,7 @@ const OVERFULL = 4;
 const SLOW = 8;
 
 /** The status that a member reports about itself in every message. */
-export interface PeerNote {
+export interface PeerStatus {
   /** Set while the member refuses leadership. */
   readonly isResigned: boolean;
   readonly disk: DiskRoom;
@@ -74,13 +74,13 @@ export type HostMessage =
   | { readonly kind: "ping" }
   /** Asks for the system clock. A member without a reading, or an earlier release, refuses it. */
   | { readonly kind: "clock" }
-  /** The sender wants to stop. "Taken" is an objection, so that an earlier release has none. */
+  /** The sender wants to stop. "Accepted" is a veto, so that an earlier release has none. */
   | { readonly kind: "leave" }
-  /** Asks a leader whether its group has removed the sender. "Taken" means yes. */
+  /** Asks a leader whether its group has removed the sender. "Accepted" means yes. */
   | { readonly kind: "removed"; readonly group: GroupId }
   /**
-   * Asks a leader whether its group works without the sender's failed replica. "Taken" means yes.
-   * Earlier releases refuse this message.
+   * Asks a leader whether its group works without the sender's failed replica. "Accepted" means
+   * yes. Earlier releases refuse this message.
    */
   | { readonly kind: "failed"; readonly group: GroupId }
   /**
@@ -100,12 +100,12 @@ export type HostMessage =
       readonly frame: Rope;
     } & SnapshotName);
 
-/** Encodes a message with the sender's note. */
-export function encodeMessage(message: HostMessage, note: PeerNote): Rope {
+/** Encodes a message with the sender's status. */
+export function encodeMessage(message: HostMessage, status: PeerStatus): Rope {
   const writer = new ByteWriter();
   writer.byte(VERSION);
   writer.byte(KINDS.indexOf(message.kind));
-  writer.byte(noteByte(note));
+  writer.byte(statusByte(status));
   switch (message.kind) {
     case "ping":
     case "clock":
@@ -139,35 +139,35 @@ export function encodeMessage(message: HostMessage, note: PeerNote): Rope {
 }
 
 /**
- * Decodes the message and the note, as views into the bytes. Returns undefined if the bytes are
+ * Decodes the message and the status, as views into the bytes. Returns undefined if the bytes are
  * malformed.
  */
 export function decodeMessage(
   bytes: Uint8Array,
-): { readonly message: HostMessage; readonly note: PeerNote } | undefined {
+): { readonly message: HostMessage; readonly status: PeerStatus } | undefined {
   const reader = new ByteReader(bytes);
   if (reader.byte() !== VERSION) return undefined;
   const kind = KINDS[reader.byte()];
-  const note = readNote(reader);
+  const status = readStatus(reader);
   const message = kind === undefined ? undefined : readBody(reader, kind);
   if (message === undefined || reader.failed || reader.remaining > 0) return undefined;
-  return { message, note };
+  return { message, status };
 }
 
 /** Encodes the answer to a message. */
-export function encodeAnswer(note: PeerNote, isTaken: boolean): Uint8Array {
-  return new Uint8Array([VERSION, noteByte(note), isTaken ? 1 : 0]);
+export function encodeAnswer(status: PeerStatus, isAccepted: boolean): Uint8Array {
+  return new Uint8Array([VERSION, statusByte(status), isAccepted ? 1 : 0]);
 }
 
 /** Decodes an answer; undefined if it is malformed. */
 export function decodeAnswer(
   bytes: Uint8Array,
-): { readonly note: PeerNote; readonly isTaken: boolean } | undefined {
+): { readonly status: PeerStatus; readonly isAccepted: boolean } | undefined {
   const reader = new ByteReader(bytes);
   if (reader.byte() !== VERSION) return undefined;
-  const note = readNote(reader);
-  const isTaken = reader.bool();
-  return reader.failed || reader.remaining > 0 ? undefined : { note, isTaken };
+  const status = readStatus(reader);
+  const isAccepted = reader.bool();
+  return reader.failed || reader.remaining > 0 ? undefined : { status, isAccepted };
 }
 
 /**
@@ -200,13 +200,13 @@ export function itemBytes(item: SnapshotItem): number {
   return item.key.byteLength + (item.value?.byteLength ?? 0) + 16;
 }
 
-function noteByte({ isResigned, disk, isSlow }: PeerNote): number {
+function statusByte({ isResigned, disk, isSlow }: PeerStatus): number {
   const full = disk === "room" ? 0 : disk === "full" ? FULL : FULL | OVERFULL;
   return (isResigned ? RESIGNED : 0) | full | (isSlow === true ? SLOW : 0);
 }
 
-/** Decodes a note, and ignores the bits that a later release may add. */
-function readNote(reader: ByteReader): PeerNote {
+/** Decodes a status, and ignores the bits that a later release may add. */
+function readStatus(reader: ByteReader): PeerStatus {
   const bits = reader.byte();
   const disk = (bits & OVERFULL) > 0 ? "overfull" : (bits & FULL) > 0 ? "full" : "room";
   return { isResigned: (bits & RESIGNED) > 0, disk, isSlow: (bits & SLOW) > 0 || undefined };

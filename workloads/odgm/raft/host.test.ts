@@ -314,7 +314,7 @@ describe("the members of a group", () => {
       await town.grid.time.until(() => !town.group(C).takesPart, "it knows");
       town.group(C).remove();
       await town.grid.time.until(() => disk.values.size === 2, "hard state and base are left");
-      expect(town.grid.members.get(C)?.host.holds(GROUP)).toBe(false);
+      expect(town.grid.members.get(C)?.host.hasReplica(GROUP)).toBe(false);
       // The member returns with an empty state.
       const again = { generation: 3n, members: ABC };
       for (const id of [A, B]) town.group(id).setWanted(again);

@@ -33,7 +33,7 @@ import { ClockProbes } from "./clock-probes.ts";
 import { Departure } from "./departure.ts";
 import { DiskWatch } from "./disk-watch.ts";
 import { FailureDetector } from "./failure-detector.ts";
-import type { HostMessage, PeerNote } from "./frames.ts";
+import type { HostMessage, PeerStatus } from "./frames.ts";
 import { decodeAnswer, decodeMessage, encodeAnswer, encodeMessage, partsOf } from "./frames.ts";
 import type { Group, GroupOptions } from "./group.ts";
 import type { StatePlace } from "./log.ts";
@@ -112,7 +112,7 @@ export class GroupHost implements ReplicaHost<Replica> {
    */
   private readonly toReconfigure = new Set<Replica>();
   /** Replicas with commands to propose. Filled by `scheduleProposals` and emptied by each turn. */
-  private readonly withCommands = new Set<Replica>();
+  private readonly toPropose = new Set<Replica>();
   /**
    * Replicas with committed entries to apply. Filled by `scheduleApply`; drained by `applyTurn`.
    */
@@ -123,11 +123,12 @@ export class GroupHost implements ReplicaHost<Replica> {
    * The answers to the frames received since the last round. Raft has acknowledgements of its own,
    * so answering each frame at once would only double the messages of an entry.
    */
-  private readonly answers: (() => void)[] = [];
+  private readonly pendingAnswers: (() => void)[] = [];
+  /** The size of the frames in `pendingAnswers`. `flushAnswers` resets both. */
   private unansweredBytes = 0;
   private readonly diskWatch: DiskWatch;
   /** By group, how often a failed replica was replaced, and when the next may be. */
-  private readonly replaced = new Map<GroupId, { count: number; nextAtMs: number }>();
+  private readonly replacementBackoffs = new Map<GroupId, { count: number; nextAtMs: number }>();
   private readonly sweeper: Sweeper;
   private readonly sender: SnapshotSender;
   private readonly receiver: SnapshotReceiver;
@@ -191,7 +192,7 @@ export class GroupHost implements ReplicaHost<Replica> {
   }
 
   /** True if the store holds a replica of this group, open or not. Throws STORE_DAMAGED. */
-  holds(id: GroupId): boolean {
+  hasReplica(id: GroupId): boolean {
     return this.replicas.has(id) || this.removedLogs.isThere(id);
   }
 
@@ -203,7 +204,7 @@ export class GroupHost implements ReplicaHost<Replica> {
   onReplicaClosed(replica: Replica): void {
     this.replicas.delete(replica.id);
     this.toReconfigure.delete(replica);
-    this.withCommands.delete(replica);
+    this.toPropose.delete(replica);
     this.awaitingClock.delete(replica);
     this.toApply.delete(replica);
     this.receiver.drop(replica.id);
@@ -252,14 +253,16 @@ export class GroupHost implements ReplicaHost<Replica> {
   get needsRestart(): boolean {
     if (!this.diskWatch.isHung || this.replicas.size === 0) return false;
     const { detector, self } = this;
-    const isUnwell = (member: MemberId): boolean =>
+    const isUnhealthy = (member: MemberId): boolean =>
       detector.isDown(member) || detector.isSlow(member) || detector.isResigned(member);
-    const isSpared = ({ leader, config }: Replica): boolean =>
+    const survivesRestart = ({ leader, config }: Replica): boolean =>
       leader !== undefined && leader !== self && config.voters.length > 2;
-    return ![...detector.members].some(isUnwell) && [...this.replicas.values()].every(isSpared);
+    return (
+      ![...detector.members].some(isUnhealthy) && [...this.replicas.values()].every(survivesRestart)
+    );
   }
 
-  private watchDisk(): void {
+  private checkDisk(): void {
     if (!this.diskWatch.tick()) return;
     const { log, onStall } = this.world;
     if (this.isStalled) log.warn("the disk stalls, so faster members take over the leadership");
@@ -272,7 +275,7 @@ export class GroupHost implements ReplicaHost<Replica> {
   close(): void {
     this.isClosed = true;
     this.stopTicking();
-    this.answerFrames();
+    this.flushAnswers();
     for (const replica of [...this.replicas.values()]) replica.close();
   }
 
@@ -302,7 +305,7 @@ export class GroupHost implements ReplicaHost<Replica> {
   }
 
   scheduleProposals(replica: Replica): void {
-    this.withCommands.add(replica);
+    this.toPropose.add(replica);
     this.schedule();
   }
 
@@ -343,15 +346,15 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.isInTurn = true;
     const { clock } = this.world;
     const startedAtMs = clock.monotonicMs();
-    for (const replica of this.withCommands) this.propose(replica);
-    this.withCommands.clear();
+    for (const replica of this.toPropose) this.propose(replica);
+    this.toPropose.clear();
     while (this.node.hasEffects && clock.monotonicMs() - startedAtMs < TURN_BUDGET_MS) {
       this.runEffects(this.node.take());
     }
     if (this.arePeersStale) this.refreshPeers();
     this.isInTurn = false;
     // Commands that callbacks proposed during this turn are left to the next turn.
-    if (this.node.hasEffects || this.withCommands.size > 0) this.schedule();
+    if (this.node.hasEffects || this.toPropose.size > 0) this.schedule();
   }
 
   /** Entries carry the leader's time, so a leader with other voters first compares its clock. */
@@ -370,12 +373,13 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.isInTurn = true;
     const { clock } = this.world;
     const startedAtMs = clock.monotonicMs();
-    const isOver = (): boolean => clock.monotonicMs() - startedAtMs >= APPLY_BUDGET_MS;
+    const isBudgetSpent = (): boolean => clock.monotonicMs() - startedAtMs >= APPLY_BUDGET_MS;
     const replicas = [...this.toApply];
     this.toApply.clear();
-    for (const replica of replicas) if (replica.applySome(isOver)) this.scheduleApply(replica);
+    for (const replica of replicas)
+      if (replica.applySome(isBudgetSpent)) this.scheduleApply(replica);
     this.isInTurn = false;
-    if (this.node.hasEffects || this.withCommands.size > 0) this.schedule();
+    if (this.node.hasEffects || this.toPropose.size > 0) this.schedule();
   }
 
   private runEffects(effects: NodeEffects): void {
@@ -400,7 +404,7 @@ export class GroupHost implements ReplicaHost<Replica> {
     for (const [at, record] of persist.records.entries()) {
       const replica = this.replicas.get(record.group);
       if (replica === undefined) continue;
-      const writes = replica.writesOf(record.persist, this.takeSnapshotPlace(replica, record));
+      const writes = replica.writesOf(record.persist, this.claimSnapshot(replica, record));
       if (writes.length > 0) this.commit(writes);
       written.push({ replica, epoch: replica.epoch, at });
     }
@@ -417,7 +421,7 @@ export class GroupHost implements ReplicaHost<Replica> {
   }
 
   /** If the write installs a snapshot, claims the received snapshot and returns its location. */
-  private takeSnapshotPlace(
+  private claimSnapshot(
     replica: Replica,
     { persist }: NodePersist["records"][number],
   ): StatePlace | undefined {
@@ -462,7 +466,7 @@ export class GroupHost implements ReplicaHost<Replica> {
     to: MemberId,
     lane: Lane,
     message: HostMessage,
-    onReply: (isTaken: boolean | undefined) => void,
+    onReply: (isAccepted: boolean | undefined) => void,
   ): void {
     const { links, clock } = this.world;
     const payload = encodeMessage(message, this.ownStatus);
@@ -474,27 +478,27 @@ export class GroupHost implements ReplicaHost<Replica> {
       const nowMs = clock.monotonicMs();
       this.detector.recordSent(to, -bytes, nowMs);
       const answer = reply === undefined ? undefined : decodeAnswer(reply);
-      if (answer !== undefined) this.onPeerActivity(to, answer.note);
+      if (answer !== undefined) this.onPeerActivity(to, answer.status);
       else if (this.detector.recordLost(to, sentAtMs, nowMs)) this.notify(to, PING);
-      onReply(answer?.isTaken);
+      onReply(answer?.isAccepted);
     });
   }
 
   /** Sends a message and resolves with true if the peer accepted it, false if refused or lost. */
   private sendAndWait(to: MemberId, lane: Lane, message: HostMessage): Promise<boolean> {
     return new Promise((resolve) => {
-      this.sendMessage(to, lane, message, (isTaken) => resolve(isTaken === true));
+      this.sendMessage(to, lane, message, (isAccepted) => resolve(isAccepted === true));
     });
   }
 
-  private get ownStatus(): PeerNote {
+  private get ownStatus(): PeerStatus {
     return { isResigned: this.isResigned, disk: this.disk, isSlow: this.diskWatch.isSlow };
   }
 
-  private onPeerActivity(member: MemberId, note: PeerNote): void {
+  private onPeerActivity(member: MemberId, status: PeerStatus): void {
     const { wasDown, hasStatusChanged } = this.detector.recordReceived(
       member,
-      note,
+      status,
       this.world.clock.monotonicMs(),
     );
     if (hasStatusChanged)
@@ -516,8 +520,8 @@ export class GroupHost implements ReplicaHost<Replica> {
       answer(encodeAnswer(this.ownStatus, false));
       return;
     }
-    this.onPeerActivity(from, decoded.note);
-    const done = (isTaken: boolean): void => answer(encodeAnswer(this.ownStatus, isTaken));
+    this.onPeerActivity(from, decoded.status);
+    const done = (isAccepted: boolean): void => answer(encodeAnswer(this.ownStatus, isAccepted));
     const { message } = decoded;
     switch (message.kind) {
       case "ping":
@@ -527,13 +531,13 @@ export class GroupHost implements ReplicaHost<Replica> {
         answer(this.clockProbes.answer(this.ownStatus));
         return;
       case "leave":
-        done(this.departure.objectsTo(from));
+        done(this.departure.vetoesShutdownOf(from));
         return;
       case "frame": {
-        const isTaken = this.receiveFrame(from, joined(message.frame));
-        this.answers.push(() => done(isTaken));
+        const isAccepted = this.receiveFrame(from, joined(message.frame));
+        this.pendingAnswers.push(() => done(isAccepted));
         this.unansweredBytes += payload.byteLength;
-        if (this.unansweredBytes > UNANSWERED_BYTES_MAX) this.answerFrames();
+        if (this.unansweredBytes > UNANSWERED_BYTES_MAX) this.flushAnswers();
         return;
       }
       case "removed":
@@ -553,9 +557,9 @@ export class GroupHost implements ReplicaHost<Replica> {
         return;
       case "end": {
         const frame = joined(message.frame);
-        this.receiver.receive(this.replicas.get(message.group), message, (isTaken) => {
-          if (isTaken) this.receiveFrame(from, frame);
-          done(isTaken);
+        this.receiver.receive(this.replicas.get(message.group), message, (isAccepted) => {
+          if (isAccepted) this.receiveFrame(from, frame);
+          done(isAccepted);
         });
         return;
       }
@@ -573,9 +577,9 @@ export class GroupHost implements ReplicaHost<Replica> {
     return true;
   }
 
-  private answerFrames(): void {
+  private flushAnswers(): void {
     this.unansweredBytes = 0;
-    for (const answer of this.answers.splice(0)) answer();
+    for (const answer of this.pendingAnswers.splice(0)) answer();
   }
 
   private refreshPeers(): void {
@@ -601,12 +605,12 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.world.observer.loopLag(Math.max(0, gapMs - tickMs));
     if (this.arePeersStale) this.refreshPeers();
     this.checkPeers(nowMs, Math.max(0, gapMs - tickMs));
-    this.watchDisk();
+    this.checkDisk();
     this.clockProbes.tick(nowMs, this.detector.members, () => this.ownStatus);
-    for (const replica of this.awaitingClock) this.withCommands.add(replica);
+    for (const replica of this.awaitingClock) this.toPropose.add(replica);
     this.awaitingClock.clear();
     this.node.tick(nowMs);
-    if (this.ticks % ANSWER_TICKS === 0) this.answerFrames();
+    if (this.ticks % ANSWER_TICKS === 0) this.flushAnswers();
     for (const replica of this.replicas.values()) if (replica.awaitsOutcomes) replica.tick();
     if (this.ticks % SAMPLE_TICKS === 0) {
       for (const replica of this.replicas.values())
@@ -631,7 +635,7 @@ export class GroupHost implements ReplicaHost<Replica> {
     for (const replica of this.replicas.values()) {
       const { mayBeRemoved, awaitsReplacement, isStuckWithoutLeader, wanted } = replica.leadership;
       if (!mayBeRemoved && !isStuckWithoutLeader) continue;
-      const { count = 0, nextAtMs = 0 } = this.replaced.get(replica.id) ?? {};
+      const { count = 0, nextAtMs = 0 } = this.replacementBackoffs.get(replica.id) ?? {};
       const asksForReplacement = awaitsReplacement && this.nowMs() >= nextAtMs;
       const kind = asksForReplacement ? "failed" : "removed";
       for (const member of wanted.members) {
@@ -641,8 +645,11 @@ export class GroupHost implements ReplicaHost<Replica> {
           // join.
           if (isRemoved !== true || !(mayBeRemoved || asksForReplacement)) return;
           if (asksForReplacement) {
-            const pauseMs = backoffMs(REPLACEMENT_BACKOFF, count);
-            this.replaced.set(replica.id, { count: count + 1, nextAtMs: this.nowMs() + pauseMs });
+            const delayMs = backoffMs(REPLACEMENT_BACKOFF, count);
+            this.replacementBackoffs.set(replica.id, {
+              count: count + 1,
+              nextAtMs: this.nowMs() + delayMs,
+            });
           }
           replica.markRemoved();
         });
@@ -650,8 +657,8 @@ export class GroupHost implements ReplicaHost<Replica> {
     }
   }
 
-  private checkPeers(nowMs: number, lateMs: number): void {
-    const { down, toPing } = this.detector.check(nowMs, lateMs);
+  private checkPeers(nowMs: number, loopLagMs: number): void {
+    const { down, toPing } = this.detector.check(nowMs, loopLagMs);
     for (const member of down) {
       this.world.log.warn("member is unreachable", { member });
       this.node.peerDown(member);

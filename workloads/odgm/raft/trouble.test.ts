@@ -49,7 +49,7 @@ describe("a replica that was removed just now", () => {
     await grid.time.until(() => !last.takesPart, "it was let go of");
     last.remove();
     expect(disk.values.has(keyText(objectKey(GROUP, "k")))).toBe(true);
-    expect(host.holds(GROUP)).toBe(false);
+    expect(host.hasReplica(GROUP)).toBe(false);
     const wanted = { generation: 3n, members: ABC };
     const again = open(grid, C, wanted);
     expect([again.appliedIndex, wordOf(again.state, "k")]).toEqual([0, undefined]);

@@ -83,7 +83,7 @@ export function addAdmin(services: GrpcServices, member: Member, program: Progra
       return create(ApplyResponseSchema, { generation });
     },
     getServed: () => {
-      const spec = member.served;
+      const spec = member.appliedSpec;
       return Promise.resolve(create(GetServedResponseSchema, spec === undefined ? {} : { spec }));
     },
     resign: ({ seconds }) => {
@@ -118,7 +118,7 @@ export function statusOf(member: Member, program: Program): MemberStatus {
   const { version, census, connections } = program;
   const view = member.storeView;
   const [collection] = member.isGrid ? [] : member.collections;
-  const { capacityBytes, usedBytes } = member.storageLevel;
+  const { capacityBytes, usedBytes } = member.diskUsage;
   return create(MemberStatusSchema, {
     collection: member.owner.collection,
     ordinal: member.owner.ordinal,
@@ -127,7 +127,7 @@ export function statusOf(member: Member, program: Program): MemberStatus {
     incarnation: view.kind === "ready" ? view.format.incarnation : "",
     identity: view.kind === "ready" ? view.format.identity : "",
     formatVersion: view.kind === "ready" ? view.format.formatVersion : FORMAT_VERSION,
-    generation: member.served?.generation ?? 0n,
+    generation: member.appliedSpec?.generation ?? 0n,
     metaGeneration: member.metaGeneration,
     shards: shardsOf(member, census),
     isGrid: member.isGrid,

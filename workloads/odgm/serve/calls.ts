@@ -37,7 +37,7 @@ import { answerGroup } from "../member/group-answer.ts";
 import type { Member } from "../member/member.ts";
 import { answerMove } from "../moves/move-target.ts";
 import { checkNotErased } from "../shards/erasure.ts";
-import type { ReadWish, Shard } from "../shards/shard.ts";
+import type { ReadRequest, Shard } from "../shards/shard.ts";
 import { CallStreams } from "../watch/call-streams.ts";
 import { isWatchMethod, WatchService } from "../watch/service.ts";
 import { answerRead, answerWrite, forCaller, type ObjectAccess } from "./answers.ts";
@@ -460,7 +460,7 @@ function unknownMethod(method: number): GrpcFailure {
 
 interface ShardRead extends ObjectAccess<Shard> {
   readonly read: ObjectRead;
-  readonly wish: ReadWish;
+  readonly wish: ReadRequest;
 }
 
 function readHere(work: ShardRead, answer: Responder): void {

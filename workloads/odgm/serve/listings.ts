@@ -13,7 +13,7 @@ import { nodeTimers } from "../base/timers.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import type { Member } from "../member/member.ts";
 import { isProtected } from "../meta/class-settings.ts";
-import type { ObjectPage, PageOf, ReadWish, Shard } from "../shards/shard.ts";
+import type { ObjectPage, PageOf, ReadRequest, Shard } from "../shards/shard.ts";
 import { beingReplaced, hasHere, stillMoving } from "../shards/slots.ts";
 import type { Page } from "./decode.ts";
 import { encodePage } from "./pages.ts";
@@ -84,7 +84,7 @@ export function listHere(
 }
 
 /** The consistency of a read. Strong for a query, and while slots move. */
-function listWish(listing: ObjectListing): ReadWish {
+function listWish(listing: ObjectListing): ReadRequest {
   const wish = wishOf({ ...listing, partition: listing.shard.partition });
   // A lagging replica may not know that slots move.
   const isQuery = listing.page.query !== undefined;

@@ -20,7 +20,7 @@ function bedOf(now: { readonly isDisabled?: boolean; readonly resolvedClassJson?
     return { name: "p.C", spec };
   };
   const host = {
-    member: { collection, requireRoom: () => undefined },
+    member: { collection, requireNotOverloaded: () => undefined },
     callers: undefined,
     queue: { ordered: (write: unknown) => write },
     decoding: { entryKeys: true, objectIdsOf: () => "Exact" },

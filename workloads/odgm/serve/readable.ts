@@ -15,7 +15,7 @@ import { demandHere, type DataCall } from "../base/call.ts";
 import { toFailure } from "../base/errors.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { classSettings } from "../meta/class-settings.ts";
-import type { ReadWish, Shard } from "../shards/shard.ts";
+import type { ReadRequest, Shard } from "../shards/shard.ts";
 import type { ObjectRead } from "./decode.ts";
 
 /** A read of one partition. */
@@ -28,7 +28,7 @@ export interface PartitionRead {
 }
 
 /** The consistency that a read needs: that of its class, or more if the caller asks for more. */
-export function wishOf({ call, collection, partition, read }: PartitionRead): ReadWish {
+export function wishOf({ call, collection, partition, read }: PartitionRead): ReadRequest {
   const isOfFunction =
     (read?.kind === "object" && read.withoutRows) || CALLER_HEADER in call.headers;
   const required = classDemand(collection.spec, isOfFunction);
@@ -40,7 +40,7 @@ export function wishOf({ call, collection, partition, read }: PartitionRead): Re
 /** Waits until the shard is readable and answers with the result of `read`, or with the failure. */
 export function whenReadable(
   shard: Shard,
-  wish: ReadWish,
+  wish: ReadRequest,
   respond: Responder,
   read: () => readonly Uint8Array[],
 ): void {

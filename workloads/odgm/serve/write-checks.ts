@@ -53,7 +53,7 @@ export function checkedWrite(
   // The shard refuses this too, but on Raft only after it has logged the bytes.
   checkNotErased(shard, write.id);
   checkFileWrite(collection, shard, write);
-  member.requireRoom();
+  member.requireNotOverloaded();
   const identity = identityOf(call, write);
   // The request's identity leaves out the writer, the trace and the positions of sends, because a
   // retry may differ in these.

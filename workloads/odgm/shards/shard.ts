@@ -68,7 +68,7 @@ export interface WriteOptions {
 }
 
 /** The consistency that a read demands, and how long it may wait for it. */
-export interface ReadWish extends ReadDemand {
+export interface ReadRequest extends ReadDemand {
   readonly waitMs: number;
 }
 
@@ -180,7 +180,7 @@ export interface Shard {
    * Calls back once, in this turn or later, when the shard has all writes that the read must see.
    * Reports a failure if that cannot be ensured in time.
    */
-  whenReadable(wish: ReadWish, done: WhenReadable): void;
+  whenReadable(demand: ReadRequest, done: WhenReadable): void;
   /** Runs a write. `done` is called once, when the outcome and all earlier writes are durable. */
   write(write: ObjectWrite, options: WriteOptions, done: (outcome: WriteOutcome) => void): void;
   /** Opens a client session or keeps it open; see {@link RequestIdentity}. */

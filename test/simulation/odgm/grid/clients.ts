@@ -2,7 +2,7 @@ import { assertNever, type Rng } from "#api/base/index.ts";
 import type { SessionMark } from "#workloads/core/grid/call-metadata/index.ts";
 import type { GroupId, MemberId, RequestIdentity } from "#workloads/core/grid/raft/index.ts";
 import type { RaftShard } from "#workloads/odgm/shards/raft/raft-shard.ts";
-import type { ReadWish } from "#workloads/odgm/shards/shard.ts";
+import type { ReadRequest } from "#workloads/odgm/shards/shard.ts";
 
 import type { Operation } from "../../../support/linearizability.ts";
 import type { Machine } from "./machine.ts";
@@ -76,7 +76,7 @@ interface Request {
 const PATIENCE_MS = { short: 1_500, long: 6_000 };
 const ATTEMPTS_MAX = 12;
 const RETRY_MS = 60;
-const WISH: ReadWish = { strong: true, boundMs: undefined, marks: [], waitMs: 300 };
+const WISH: ReadRequest = { strong: true, boundMs: undefined, marks: [], waitMs: 300 };
 
 /**
  * Clients of a simulated grid. Each runs one operation at a time: a write, a delete, a conditional
@@ -427,7 +427,7 @@ export class Clients {
       this.think(client);
       return;
     }
-    const wish: ReadWish = { strong: false, boundMs: undefined, marks: [own.mark], waitMs: 300 };
+    const wish: ReadRequest = { strong: false, boundMs: undefined, marks: [own.mark], waitMs: 300 };
     this.call(
       { client, machine, repeats: true },
       (there, answer) => {

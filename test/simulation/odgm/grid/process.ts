@@ -227,7 +227,7 @@ export class Process {
       this.groups.delete(number);
       known.remove();
     }
-    if (isHere || this.host.holds(number)) this.open(planned, settings);
+    if (isHere || this.host.hasReplica(number)) this.open(planned, settings);
   }
 
   private open(planned: PlannedGroup, settings: RaftShardSettings): void {

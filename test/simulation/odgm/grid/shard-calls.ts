@@ -3,7 +3,7 @@ import { assertNever, utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { RaftShard } from "#workloads/odgm/shards/raft/raft-shard.ts";
-import type { ReadWish, WriteOutcome } from "#workloads/odgm/shards/shard.ts";
+import type { ReadRequest, WriteOutcome } from "#workloads/odgm/shards/shard.ts";
 
 import { mismatchOutput, writtenOutput, type ObjectInput, type ObjectOutput } from "./objects.ts";
 
@@ -27,7 +27,7 @@ const EXPIRED = new Set(["SESSION_EXPIRED", "REQUEST_SETTLED"]);
  */
 export function look(
   shard: RaftShard,
-  at: { readonly wish: ReadWish; readonly id: string },
+  at: { readonly wish: ReadRequest; readonly id: string },
   done: (
     found: { readonly version: number; readonly value: string | undefined } | undefined,
   ) => void,

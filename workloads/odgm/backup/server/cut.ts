@@ -62,7 +62,7 @@ export class Cut {
     this.#held = { led, cancel: nodeTimers.schedule(HOLD_MS_MAX, () => this.#resume()) };
     await this.#drain(led);
     this.#rested = led.map((one) => restedOf(one, this.#request));
-    const engine = await this.#member.settledEngine();
+    const engine = await this.#member.drainedEngine();
     this.#pin = await engine.pin(this.#rested.map(({ range }) => range));
     if (this.#isReleased) this.release();
   }

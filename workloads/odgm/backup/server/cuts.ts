@@ -108,10 +108,10 @@ export class Cuts {
   }
 
   #lacksRoom(): boolean {
-    const { mayGrow, storageLevel } = this.#member;
+    const { mayGrow, diskUsage } = this.#member;
     if (mayGrow) return false;
     const bytes = [...this.#kept.values()].reduce((sum, { cut }) => sum + cut.preservedBytes, 0);
-    return bytes > storageLevel.capacityBytes * FULL_DISK_SHARE;
+    return bytes > diskUsage.capacityBytes * FULL_DISK_SHARE;
   }
 }
 

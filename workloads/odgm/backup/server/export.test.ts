@@ -25,7 +25,7 @@ it("refuses a partition until the end of a restore is in the store", async () =>
     whenReadable: (_wish: unknown, done: () => void) => done(),
   };
   const collection = { shards: [shard], ownerOf: () => ({ kind: "local", shard }) };
-  const member = { collection: () => collection, settledEngine: () => Promise.resolve(engine) };
+  const member = { collection: () => collection, drainedEngine: () => Promise.resolve(engine) };
   const asked = { collection: "counters", partition: 0, withCalls: false };
   const exported = () => Array.fromAsync(exportPartition(member as unknown as Member, asked));
 

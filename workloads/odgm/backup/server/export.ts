@@ -142,7 +142,7 @@ async function copyOf(
   const isArriving = (): boolean =>
     ((shard.slots ?? shard.places)?.ledger.incoming.length ?? 0) > 0;
   const moment = { isRight: false, isArriving: false };
-  const engine = await member.settledEngine();
+  const engine = await member.drainedEngine();
   const snapshot = await engine.snapshot(exportedRange(before, withCalls), () => {
     const isServed = collection.shards.includes(shard) && shard.lead.kind === "here";
     moment.isRight = isServed && number() === before;

@@ -105,7 +105,9 @@ export class Acknowledgements {
 }
 
 /**
- * The record needs its origin, and room for a dead letter. Otherwise the sender awaits the result.
+ * True if a new send that needs no object lock can be stored and acknowledged before it runs. That
+ * requires call format 2, which records the send's origin, and room for a dead letter. Otherwise
+ * the sender awaits the result.
  */
 function isStoredWithoutTurn(call: NewDurableCall, stored: Invocation | undefined): boolean {
   if (stored !== undefined || needsObjectLock(call.fn)) return false;

@@ -55,7 +55,7 @@ export function recordChanges(
 }
 
 /** Applies a change to the object's pending state. */
-export function remember(pending: PendingObject, change: RecordChange): void {
+export function addPendingChange(pending: PendingObject, change: RecordChange): void {
   switch (change.kind) {
     case "record":
       pending.record = change.record;

@@ -35,7 +35,7 @@ import type {
   Lead,
   ObjectPage,
   PageOf,
-  ReadWish,
+  ReadRequest,
   Shard,
   Standing,
   StoredObject,
@@ -55,7 +55,7 @@ import {
   newPending,
   readCounters,
   recordChanges,
-  remember,
+  addPendingChange,
 } from "./basic-records.ts";
 import { BasicSlots } from "./basic-slots.ts";
 import { sourceOf, withPending } from "./basic-source.ts";
@@ -63,7 +63,7 @@ import { ExclusiveTokens } from "./exclusive.ts";
 import { BasicFormat, FormatGate } from "./format-gate.ts";
 import { HeldCommitter } from "./held-committer.ts";
 import type { DecidedOutcome, KeyedIdentity, IdempotencyRecord } from "./idempotency-records.ts";
-import { IdempotencyRecords, outcomeAgain, withoutCopy } from "./idempotency-records.ts";
+import { IdempotencyRecords, repeatedOutcome, withoutCopy } from "./idempotency-records.ts";
 import { WriteGate } from "./write-gate.ts";
 
 type PlannedWrite = Extract<WritePlan, { kind: "planned" }>;
@@ -84,13 +84,18 @@ export class BasicShard implements Shard, CommitMember {
   readonly #store: Store;
   readonly #committer: HeldCommitter;
   readonly hold: HeldCommitter;
+  /** The changes that are not durable yet, by object. `batchDurable` removes them. */
   readonly #pending = new Map<string, PendingObject>();
-  readonly #sealed = new Map<number, { readonly index: number; readonly objects: number }>();
+  /** The counters of each batch that is being written, from `sealBatch` until `batchDurable`. */
+  readonly #sealedCounters = new Map<
+    number,
+    { readonly index: number; readonly objects: number }
+  >();
   readonly #source: ObjectSource;
   /** Reads the durable state in the store. */
-  readonly #durable: ObjectReader;
+  readonly #durableReader: ObjectReader;
   /** Reads the newest state, including pending writes. */
-  readonly #reader: ObjectReader;
+  readonly #newestReader: ObjectReader;
   readonly #incarnation: string;
   readonly #idempotency: IdempotencyRecords;
   /**
@@ -114,11 +119,13 @@ export class BasicShard implements Shard, CommitMember {
   #listener: ChangeListener | undefined;
   #tokens: ExclusiveTokens;
   /** The last term in which tokens of exclusive calls were issued. */
-  #term: number;
-  #index: number;
-  #objects: number;
+  #tokenTerm: number;
+  /** The index of the last operation, and the number of objects, including pending writes. */
+  #lastIndex: number;
+  #objectCount: number;
+  /** The same two counters as of the last durable batch. Set by `batchDurable`. */
   #durableIndex: number;
-  #durableObjects: number;
+  #durableObjectCount: number;
   /**
    * The last batch with a new term, or with records of a move, which `#pending` does not show.
    * No lease begins before `#durableBatch` has reached it.
@@ -145,18 +152,18 @@ export class BasicShard implements Shard, CommitMember {
     this.#store = options.store;
     this.#committer = this.hold = new HeldCommitter(options.committer);
     const counters = readCounters(options.store, options.number);
-    this.#index = this.#durableIndex = counters.index;
-    this.#objects = this.#durableObjects = counters.objects;
-    this.#term = counters.term;
+    this.#lastIndex = this.#durableIndex = counters.index;
+    this.#objectCount = this.#durableObjectCount = counters.objects;
+    this.#tokenTerm = counters.term;
     this.#tokens = new ExclusiveTokens(counters.term + 1);
     this.#idempotency = new IdempotencyRecords(options.number, options.store);
     this.#source = sourceOf(options.store, options.number);
-    this.#durable = objectReader(this.#source);
+    this.#durableReader = objectReader(this.#source);
     this.events = new LocalEvents(this.#source, {
       gate: this.gate,
       clock: memberClock,
-      nextIndex: () => this.#index + 1,
-      add: (writes) => this.#add(writes),
+      nextIndex: () => this.#lastIndex + 1,
+      add: (writes) => this.#addRecords(writes),
       whenDurable: (done) => this.#committer.whenDurable(done),
       triggersOf: (id) => this.#newestTriggers(id, this.#newestRecord(id)),
       mayDeliver: (id) => !this.slots.isInMove(id),
@@ -168,20 +175,20 @@ export class BasicShard implements Shard, CommitMember {
     this.slots = this.#makeSlots(format);
     this.invocations = this.#makeInvocations(format);
     this.purge = this.#makePurge();
-    this.#reader = {
+    this.#newestReader = {
       record: (id) => this.#newestRecord(id),
       entry: (id, key) => this.#newestEntry(id, key),
       keys: (id) => objectReader(this.#newestState(id)).keys(id),
       // Until a purge is durable, its tombstones are read instead of its floor.
-      versionFloor: () => this.#durable.versionFloor(),
+      versionFloor: () => this.#durableReader.versionFloor(),
     };
     this.indexes = new BasicIndexes(this.#source, {
       gate: this.gate,
       callFormat: this.callFormat,
       committer: this.#committer,
       slots: this.slots,
-      objects: this.#reader,
-      add: (writes) => this.#add(writes, this.isPersistent),
+      objects: this.#newestReader,
+      add: (writes) => this.#addRecords(writes, this.isPersistent),
     });
   }
 
@@ -193,12 +200,12 @@ export class BasicShard implements Shard, CommitMember {
       callFormat: this.callFormat,
       add: (writes) => {
         this.#barrierBatch = this.#committer.openBatch;
-        this.#add(writes);
+        this.#addRecords(writes);
         this.#committer.whenDurable(() => this.invocations.announce(writes));
       },
       whenDurable: (done) => this.#committer.whenDurable(done),
-      tokenTerm: () => this.#term,
-      arrived: (objects, term) => this.#arrived(objects, term),
+      tokenTerm: () => this.#tokenTerm,
+      arrived: (objects, term) => this.#onSlotsArrived(objects, term),
       indexes: () => this.indexes,
       events: {
         noteImported: (key) => this.events.noteImported(key),
@@ -217,7 +224,7 @@ export class BasicShard implements Shard, CommitMember {
       slots: this.slots,
       appliedIndex: () => this.#durableIndex,
       isPending: (id) => this.#pending.has(id),
-      add: (writes) => this.#add(writes),
+      add: (writes) => this.#addRecords(writes),
     });
   }
 
@@ -229,26 +236,26 @@ export class BasicShard implements Shard, CommitMember {
       callFormat: this.callFormat,
       ledger: () => this.slots.ledger,
       leaseToken: (id, isHeld, done) => {
-        const token = this.#tokenAtOnce(id, isHeld);
+        const token = this.#tryIssueToken(id, isHeld);
         if (token === undefined) this.issueToken(id, done, isHeld);
         else done(token);
       },
       unsyncedState: (id) => (this.#pending.has(id) ? this.#newestState(id) : undefined),
       replacing: () => ({
-        objects: this.#reader,
+        objects: this.#newestReader,
         slots: this.slots,
         nowMs: this.nowMs,
         stateOf: (id) => this.#newestState(id),
-        keep: (id, plan) => this.#keep(id, plan),
+        keep: (id, plan) => this.#stageChanges(id, plan),
         fence: (id) => this.#tokens.revoke(id),
       }),
       runOutbox: (command) => this.events.run(command, () => undefined),
-      add: (writes) => this.#add(writes),
+      add: (writes) => this.#addRecords(writes),
       committer: this.#committer,
       refusalAt: (place) => refusalOfMark(this.slots.markOf(place), this.partition),
       isStale: (object, token) => this.#tokens.isStale(object, token),
-      versionOf: (object) => versionsAt(this.#reader, this.#source.nowMs)(object),
-      write: (write, depth) => this.#plan(write, depth).kind,
+      versionOf: (object) => versionsAt(this.#newestReader, this.#source.nowMs)(object),
+      write: (write, depth) => this.#planAndApply(write, depth).kind,
       recordWritten: (key, value, before) => this.slots.watcher?.recordWritten(key, value, before),
     });
   }
@@ -274,11 +281,11 @@ export class BasicShard implements Shard, CommitMember {
   }
 
   /** There is only one copy, so an acknowledged write is either here or lost. */
-  whenReadable(wish: ReadWish, done: (failure: GrpcFailure | undefined) => void): void {
-    const lost = wish.marks.some(
+  whenReadable(demand: ReadRequest, done: (failure: GrpcFailure | undefined) => void): void {
+    const isSessionLost = demand.marks.some(
       ({ incarnation, index }) => incarnation !== this.#incarnation || index > this.#durableIndex,
     );
-    if (!lost) {
+    if (!isSessionLost) {
       done(undefined);
       return;
     }
@@ -295,10 +302,11 @@ export class BasicShard implements Shard, CommitMember {
   }
 
   /** Issues a token if `#barrierBatch` is durable and the object is served here. */
-  #tokenAtOnce(id: string, isHeld?: () => boolean): ExclusiveToken | undefined {
-    const isSettled = this.#term === this.#tokens.term && this.#barrierBatch <= this.#durableBatch;
+  #tryIssueToken(id: string, isHeld?: () => boolean): ExclusiveToken | undefined {
+    const isBarrierDurable =
+      this.#tokenTerm === this.#tokens.term && this.#barrierBatch <= this.#durableBatch;
     const refusal = this.gate.refusal ?? refusalOfMark(this.slots.markOf(id), this.partition);
-    return isSettled && refusal === undefined ? this.#tokens.issue(id, isHeld) : undefined;
+    return isBarrierDurable && refusal === undefined ? this.#tokens.issue(id, isHeld) : undefined;
   }
 
   issueToken(
@@ -306,15 +314,15 @@ export class BasicShard implements Shard, CommitMember {
     done: (result: ExclusiveToken | GrpcFailure) => void,
     isHeld?: () => boolean,
   ): void {
-    const elsewhere = this.gate.refusal ?? refusalOfMark(this.slots.markOf(id), this.partition);
-    if (elsewhere !== undefined) {
-      done(elsewhere);
+    const refusal = this.gate.refusal ?? refusalOfMark(this.slots.markOf(id), this.partition);
+    if (refusal !== undefined) {
+      done(refusal);
       return;
     }
     const token = this.#tokens.issue(id, isHeld);
-    if (this.#term < token.term) {
+    if (this.#tokenTerm < token.term) {
       // Once this term is durable, the shard never begins with it again after a restart.
-      this.#term = token.term;
+      this.#tokenTerm = token.term;
       this.#barrierBatch = this.#committer.openBatch;
       this.#committer.add(this, []);
     }
@@ -336,16 +344,16 @@ export class BasicShard implements Shard, CommitMember {
     const { nowMs } = this.#source;
     const { due, isFull } = dueBatch(this.#source, nowMs);
     for (const { key, id } of due) {
-      const ending = planEnding(this.#reader, id, nowMs);
-      if (ending !== undefined) this.#keep(id, ending);
-      this.#commit([{ key, value: undefined, index: this.#index }], true);
+      const expiry = planEnding(this.#newestReader, id, nowMs);
+      if (expiry !== undefined) this.#stageChanges(id, expiry);
+      this.#commit([{ key, value: undefined, index: this.#lastIndex }], true);
     }
     return isFull;
   }
 
   dropCopies(records: readonly StoreItem[], done: (failure?: GrpcFailure) => void): void {
     const { refusal } = this.gate;
-    if (refusal === undefined) this.#add(records.map(withoutCopy));
+    if (refusal === undefined) this.#addRecords(records.map(withoutCopy));
     this.#committer.whenDurable(() => done(refusal));
   }
 
@@ -355,7 +363,7 @@ export class BasicShard implements Shard, CommitMember {
 
   /** The number of objects that exist in the durable state. */
   get objects(): number {
-    return this.#durableObjects;
+    return this.#durableObjectCount;
   }
 
   /** Index of the last operation that is durable. */
@@ -379,9 +387,9 @@ export class BasicShard implements Shard, CommitMember {
       this.#committer.whenDurable(() => done({ kind: "refused", failure: erased() }));
       return;
     }
-    const known = identity && this.#findKey(identity.key, write.id, options.view);
-    if (identity === undefined || known === undefined) this.#write(write, options, done);
-    else this.#committer.whenDurable(() => done(outcomeAgain(identity, known)));
+    const earlier = identity && this.#findIdempotencyRecord(identity.key, write.id, options.view);
+    if (identity === undefined || earlier === undefined) this.#write(write, options, done);
+    else this.#committer.whenDurable(() => done(repeatedOutcome(identity, earlier)));
   }
 
   get(id: string, omits?: TableFilter): StoredObject | undefined {
@@ -402,14 +410,14 @@ export class BasicShard implements Shard, CommitMember {
   }
 
   sealBatch(batch: number): readonly StoreWrite[] {
-    this.#sealed.set(batch, { index: this.#index, objects: this.#objects });
+    this.#sealedCounters.set(batch, { index: this.#lastIndex, objects: this.#objectCount });
     const value = encodeCounters({
-      index: this.#index,
-      objects: this.#objects,
-      term: this.#term,
+      index: this.#lastIndex,
+      objects: this.#objectCount,
+      term: this.#tokenTerm,
       callFormat: this.callFormat.used,
     });
-    return [{ key: shardKey(this.number), value, index: this.#index }];
+    return [{ key: shardKey(this.number), value, index: this.#lastIndex }];
   }
 
   batchDurable(batch: number): void {
@@ -418,12 +426,12 @@ export class BasicShard implements Shard, CommitMember {
       else forgetDurable(pending, batch);
     }
     this.#idempotency.batchDurable(batch);
-    const sealed = this.#sealed.get(batch);
+    const sealed = this.#sealedCounters.get(batch);
     assert(sealed !== undefined, "a batch is sealed before it is durable");
-    this.#sealed.delete(batch);
+    this.#sealedCounters.delete(batch);
     this.#durableBatch = batch;
     this.#durableIndex = sealed.index;
-    this.#durableObjects = sealed.objects;
+    this.#durableObjectCount = sealed.objects;
   }
 
   #write(
@@ -435,7 +443,7 @@ export class BasicShard implements Shard, CommitMember {
       done({ kind: "refused", failure: tokenStale(write.id) });
       return;
     }
-    const plan = planWrite(this.#reader, write, this.#source.nowMs);
+    const plan = planWrite(this.#newestReader, write, this.#source.nowMs);
     const grows = plan.kind === "planned" && plan.grows;
     if (!mayGrow && (grows || identity !== undefined)) {
       done({ kind: "growth-refused" });
@@ -445,7 +453,7 @@ export class BasicShard implements Shard, CommitMember {
       this.#committer.whenDurable(() => done(plan));
       return;
     }
-    if (plan.kind === "planned") this.#accept(write, plan, depth);
+    if (plan.kind === "planned") this.#applyPlan(write, plan, depth);
     const outcome: DecidedOutcome =
       plan.kind === "version-mismatch"
         ? plan
@@ -454,7 +462,7 @@ export class BasicShard implements Shard, CommitMember {
             version: plan.version,
             object: view ? readMerged(this.#newestState(write.id), write.id) : undefined,
           };
-    if (identity?.kind === "key") this.#remember(identity, outcome);
+    if (identity?.kind === "key") this.#storeIdempotencyRecord(identity, outcome);
     this.#committer.whenDurable(() => done(outcome));
   }
 
@@ -462,16 +470,16 @@ export class BasicShard implements Shard, CommitMember {
    * An idempotency record has no copy of the object in Raft's form or after `dropCopies`, so its
    * answer has the current state.
    */
-  #findKey(key: string, id: string, view: boolean): IdempotencyRecord | undefined {
+  #findIdempotencyRecord(key: string, id: string, view: boolean): IdempotencyRecord | undefined {
     const found = this.#idempotency.find(key) ?? this.converter?.findKey(key);
     if (!view || found?.outcome.kind !== "done") return found;
     const object = found.outcome.object ?? readMerged(this.#source, id);
     return { ...found, outcome: { ...found.outcome, object } };
   }
 
-  #remember(identity: KeyedIdentity, outcome: DecidedOutcome): void {
+  #storeIdempotencyRecord(identity: KeyedIdentity, outcome: DecidedOutcome): void {
     const batch = this.#committer.openBatch;
-    const at = { batch, index: this.#index, nowMs: memberClock.nowMs() };
+    const at = { batch, index: this.#lastIndex, nowMs: memberClock.nowMs() };
     const record = this.#idempotency.add(identity, outcome, at);
     this.#commit([record], this.isPersistent);
     const { watcher, reader } = this.slots;
@@ -479,10 +487,10 @@ export class BasicShard implements Shard, CommitMember {
   }
 
   /** Adds records that do not belong to an object write to the next commit. */
-  #add(writes: readonly Omit<StoreWrite, "index">[], sync = true): void {
+  #addRecords(writes: readonly Omit<StoreWrite, "index">[], sync = true): void {
     assert(!this.gate.isClosed, "a shard that is being converted does not write");
-    this.#index += 1;
-    const index = this.#index;
+    this.#lastIndex += 1;
+    const index = this.#lastIndex;
     const indexed = writes.map((write) => ({ ...write, index }));
     this.#commit(indexed, sync);
   }
@@ -493,21 +501,21 @@ export class BasicShard implements Shard, CommitMember {
   }
 
   /** Counts arrived objects with the next commit, and makes new tokens later than the source's. */
-  #arrived(objects: number, term: number): void {
-    this.#objects += objects;
-    if (term <= this.#term) return;
-    this.#term = term;
+  #onSlotsArrived(objects: number, term: number): void {
+    this.#objectCount += objects;
+    if (term <= this.#tokenTerm) return;
+    this.#tokenTerm = term;
     this.#tokens = new ExclusiveTokens(term + 1);
   }
 
   /** Plans a write, and adds its changes to the next commit. */
-  #plan(write: ObjectWrite, depth: number): WritePlan {
-    const plan = planWrite(this.#reader, write, this.#source.nowMs);
-    if (plan.kind === "planned") this.#accept(write, plan, depth);
+  #planAndApply(write: ObjectWrite, depth: number): WritePlan {
+    const plan = planWrite(this.#newestReader, write, this.#source.nowMs);
+    if (plan.kind === "planned") this.#applyPlan(write, plan, depth);
     return plan;
   }
 
-  #accept(write: ObjectWrite, plan: PlannedWrite, depth: number): void {
+  #applyPlan(write: ObjectWrite, plan: PlannedWrite, depth: number): void {
     const { id } = write;
     const later = write.kind === "mutate" ? write.terms?.later : undefined;
     if (later !== undefined) this.invocations.queue(later, id);
@@ -516,37 +524,37 @@ export class BasicShard implements Shard, CommitMember {
       if (write.kind === "delete") this.invocations.objectChanged(id, true);
       return;
     }
-    const before = () => entriesBefore(this.#reader, id, this.#source.nowMs);
+    const before = () => entriesBefore(this.#newestReader, id, this.#source.nowMs);
     const summary = this.events.summarize(write, before, plan.version);
     const events = this.events.recordsForWrite({
       write,
       before,
       hasTriggers: plan.changes.some(hasTriggers),
       depth,
-      index: this.#index + 1,
+      index: this.#lastIndex + 1,
     });
     const edited = editedRowsOf(write, () => this.#newestState(id));
-    this.#keep(id, plan, events);
+    this.#stageChanges(id, plan, events);
     if (edited.length > 0)
       this.#committer.whenDurable(() => this.rowEdits.note(id, edited, plan.version));
     if (summary !== undefined) this.events.reportWhenDurable(summary);
     if (events.length > 0) this.events.notifyWhenDurable();
   }
 
-  #keep(
+  #stageChanges(
     id: string,
     plan: Pick<PlannedWrite, "changes" | "objects">,
     events: readonly EventWrite[] = [],
   ): void {
     assert(!this.gate.isClosed, "a shard that is being converted does not write");
-    this.#index += 1;
-    this.#objects += plan.objects;
+    this.#lastIndex += 1;
+    this.#objectCount += plan.objects;
     const batch = this.#committer.openBatch;
     const pending = this.#pendingOf(id, batch);
-    const changes = recordChanges(plan.changes, this.#reader);
-    for (const change of changes) remember(pending, change);
-    const writes = changes.map((change) => encodeChange(this.number, change, this.#index));
-    for (const event of events) writes.push({ ...event, index: this.#index });
+    const changes = recordChanges(plan.changes, this.#newestReader);
+    for (const change of changes) addPendingChange(pending, change);
+    const writes = changes.map((change) => encodeChange(this.number, change, this.#lastIndex));
+    for (const event of events) writes.push({ ...event, index: this.#lastIndex });
     this.#commit(writes, this.isPersistent);
     this.slots.watcher?.objectWritten(id, plan.changes);
     this.invocations.objectChanged(id, plan.objects < 0);
@@ -555,20 +563,20 @@ export class BasicShard implements Shard, CommitMember {
   }
 
   #pendingOf(id: string, batch: number): PendingObject {
-    const known = this.#pending.get(id);
-    const pending = known ?? newPending(batch);
+    const existing = this.#pending.get(id);
+    const pending = existing ?? newPending(batch);
     pending.lastBatch = batch;
     this.#pending.set(id, pending);
     return pending;
   }
 
   #newestRecord(id: string): ObjectRecord | undefined {
-    return this.#pending.get(id)?.record ?? this.#durable.record(id);
+    return this.#pending.get(id)?.record ?? this.#durableReader.record(id);
   }
 
   #newestEntry(id: string, key: string): Uint8Array | undefined {
     const pending = this.#pending.get(id)?.entries?.get(key);
-    return pending === undefined ? this.#durable.entry(id, key) : pending.value;
+    return pending === undefined ? this.#durableReader.entry(id, key) : pending.value;
   }
 
   #newestTriggers(id: string, record: ObjectRecord | undefined): Uint8Array | undefined {

@@ -95,7 +95,7 @@ export class IdempotencyRecords {
 }
 
 /** The answer to a request whose key has this record: its original answer, or KEY_REUSED. */
-export function outcomeAgain(
+export function repeatedOutcome(
   identity: KeyedIdentity,
   { fingerprint, outcome }: IdempotencyRecord,
 ): WriteOutcome {

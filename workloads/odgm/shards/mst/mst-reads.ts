@@ -4,7 +4,7 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import type { Time } from "../../base/timers.ts";
-import type { ReadWish, Standing } from "../shard.ts";
+import type { ReadRequest, Standing } from "../shard.ts";
 
 /** The longest time that a read waits for writes of other replicas. */
 const WAIT_MS = 500;
@@ -50,8 +50,8 @@ export class MstReads {
   }
 
   /** Calls back once: when the required writes are here, or with a failure after the timeout. */
-  whenReadable(wish: ReadWish, done: (failure: GrpcFailure | undefined) => void): void {
-    const first = this.#missingFor(wish);
+  whenReadable(demand: ReadRequest, done: (failure: GrpcFailure | undefined) => void): void {
+    const first = this.#missingFor(demand);
     if (first?.mayCome !== true) {
       done(first?.failure);
       return;
@@ -62,12 +62,12 @@ export class MstReads {
       done(failure);
     };
     const look = (): void => {
-      const missing = this.#missingFor(wish);
+      const missing = this.#missingFor(demand);
       if (missing?.mayCome === true) this.#pullSoon();
       else end(missing?.failure);
     };
-    const late = (): void => end(this.#missingFor(wish)?.failure);
-    const stop = this.#time.timers.schedule(Math.min(wish.waitMs, WAIT_MS), late);
+    const late = (): void => end(this.#missingFor(demand)?.failure);
+    const stop = this.#time.timers.schedule(Math.min(demand.waitMs, WAIT_MS), late);
     this.#waiting.add(look);
     this.#pullSoon();
   }
@@ -77,14 +77,14 @@ export class MstReads {
     for (const look of [...this.#waiting]) look();
   }
 
-  #missingFor(wish: ReadWish): Missing | undefined {
+  #missingFor(demand: ReadRequest): Missing | undefined {
     // Checked at each look, because the replica can be emptied while a read waits.
     const standing = this.#standing();
     if (standing.kind === "starting") {
       const text = `partition ${this.#partition}: ${standing.message}`;
       return { failure: refuse("SHARD_NOT_READY", text), mayCome: false };
     }
-    for (const { incarnation, index } of wish.marks) {
+    for (const { incarnation, index } of demand.marks) {
       const known = this.#replica().hasFrom(incarnation, index);
       const has = known ?? (this.#hasGone(incarnation) || undefined);
       if (has === undefined) {
@@ -95,7 +95,7 @@ export class MstReads {
       const text = `partition ${this.#partition}: the session's writes have not arrived yet`;
       return { failure: refuse("REPLICA_BEHIND", text), mayCome: true };
     }
-    const { boundMs } = wish;
+    const { boundMs } = demand;
     const nowMs = this.#time.clock.monotonicMs();
     if (boundMs === undefined) return undefined;
     if (!this.#isOwed() && this.#replica().isFresh(boundMs, nowMs)) return undefined;

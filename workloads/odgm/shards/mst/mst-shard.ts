@@ -29,7 +29,7 @@ import type {
   Lead,
   ObjectPage,
   PageOf,
-  ReadWish,
+  ReadRequest,
   Shard,
   Standing,
   StoredObject,
@@ -238,12 +238,12 @@ export class MstShard implements Shard {
     this.#pullSoon();
   }
 
-  whenReadable(wish: ReadWish, done: (failure: GrpcFailure | undefined) => void): void {
-    if (wish.strong && this.#others().length > 0) {
+  whenReadable(demand: ReadRequest, done: (failure: GrpcFailure | undefined) => void): void {
+    if (demand.strong && this.#others().length > 0) {
       done(refuse("UNSUPPORTED", "Strong reads over several replicas need a Raft partition"));
       return;
     }
-    this.#reads.whenReadable(wish, done);
+    this.#reads.whenReadable(demand, done);
   }
 
   openSession(_session: string, done: (failure: GrpcFailure | undefined) => void): void {

@@ -41,7 +41,7 @@ export interface RaftInvocationHost {
   readonly group: Group;
   readonly machine: RaftMachine;
   readonly events: RaftEvents;
-  readonly starts: StartFence;
+  readonly startFence: StartFence;
   readonly timers: Scheduler;
   readonly decode: (outcome: CommandOutcome) => InvocationOutcome | GrpcFailure;
 }
@@ -140,7 +140,7 @@ export class RaftInvocations implements ShardInvocations {
   }
 
   #propose(ask: InvocationProposal, fence: LeaseFence | undefined, done: Done): void {
-    const { group, events, starts, decode } = this.#host;
+    const { group, events, startFence, decode } = this.#host;
     const { command, place, effects, outbox } = ask;
     const data = encodeCommand({ kind: "invocation", command, place, effects, outbox, fence });
     const onOutcome = (outcome: CommandOutcome): void => {
@@ -148,7 +148,7 @@ export class RaftInvocations implements ShardInvocations {
       done(decode(outcome));
     };
     if (command.kind !== "start") events.propose(data, 0, onOutcome);
-    else starts.pass(place, () => group.propose(data, onOutcome), done);
+    else startFence.pass(place, () => group.propose(data, onOutcome), done);
   }
 }
 

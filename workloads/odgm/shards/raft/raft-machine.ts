@@ -82,11 +82,11 @@ import { rangesRemovedBy } from "./raft-removals.ts";
 import { outcomeOf } from "./request-outcomes.ts";
 import { StoredKeys } from "./stored-keys.ts";
 
-const DONE = new Uint8Array(0);
-const WITHOUT = { identity: undefined, token: undefined };
+const EMPTY_RESULT = new Uint8Array(0);
+const UNGUARDED = { identity: undefined, token: undefined };
 
 /** The time at which a write is decided, and the depth of the event that caused it. */
-interface WriteMoment extends Pick<GroupCommand, "index" | "timeMs"> {
+interface WriteContext extends Pick<GroupCommand, "index" | "timeMs"> {
   readonly depth: number;
 }
 
@@ -118,27 +118,29 @@ export class RaftMachine implements GroupMachine {
   private readonly keyTtlMs: number;
   private readonly sessions: SessionTable;
   /** The next entry's commands, by position. `removedBy` decodes them, and `apply` takes them. */
-  private readonly decoded: ({ data: Uint8Array; asked: PartitionCommand } | undefined)[] = [];
+  private readonly predecoded: ({ data: Uint8Array; request: PartitionCommand } | undefined)[] = [];
+  /** The writer of the latest `apply`, through which the session table stores its changes. */
   private state: GroupWriter | undefined;
   /** The latest result of `writersOf`, which a command needs several times. */
   private writers: Writers | undefined;
-  private count = 0;
+  private objectCount = 0;
+  /** See {@link nowMs}. It is 0 until the first command with which objects can expire. */
   private timeMs = 0;
 
   constructor(settings: SessionSettings = DEFAULT_SESSION_SETTINGS) {
     this.keyTtlMs = settings.keyTtlMs;
     this.sessions = new SessionTable(settings, {
       session: (id, header) =>
-        this.keep((shard) => sessionKey(shard, id), header && encodeHeader(header)),
+        this.persist((shard) => sessionKey(shard, id), header && encodeHeader(header)),
       result: (id, sequence, result) =>
-        this.keep((shard) => answerKey(shard, id, sequence), result),
+        this.persist((shard) => answerKey(shard, id, sequence), result),
       key: (key, record) => {
-        this.keep((shard) => requestKey(shard, key), record && encodeKeyRecord(record));
+        this.persist((shard) => requestKey(shard, key), record && encodeKeyRecord(record));
       },
     });
     this.moves = new SlotMoves(xxh3, {
       swept: SWEPT_CALLS,
-      adopt: (key, value) => this.adopt(key, value),
+      adopt: (key, value) => this.importRecord(key, value),
       beside: (shard, id) => [tokenKey(shard, id)],
       changed: (ids, writer) => this.reindex(ids, writer),
       closedIn,
@@ -160,7 +162,7 @@ export class RaftMachine implements GroupMachine {
 
   /** The number of existing objects. */
   get objects(): number {
-    return this.count;
+    return this.objectCount;
   }
 
   /** The idempotency keys that are held in memory. */
@@ -170,7 +172,7 @@ export class RaftMachine implements GroupMachine {
 
   load(state: GroupReader, sealed: Uint8Array): void {
     const { sessionTimeMs: timeMs, ...counters } = decodeSealed(sealed);
-    this.count = counters.objects;
+    this.objectCount = counters.objects;
     this.timeMs = counters.timeMs;
     this.tokenFloor = counters.tokenFloor;
     this.scrubbedIndex = counters.scrubbedIndex ?? 0;
@@ -186,7 +188,7 @@ export class RaftMachine implements GroupMachine {
   }
 
   seal(): Uint8Array {
-    const { count: objects, timeMs, tokenFloor, scrubbedIndex } = this;
+    const { objectCount: objects, timeMs, tokenFloor, scrubbedIndex } = this;
     const sessionTimeMs = this.sessions.timeMs;
     const storesKeys = this.storedKeys !== undefined;
     return encodeSealed({ objects, sessionTimeMs, timeMs, tokenFloor, storesKeys, scrubbedIndex });
@@ -198,9 +200,9 @@ export class RaftMachine implements GroupMachine {
   ): readonly StoreRange[] {
     const unwrapped = unwrapCommand(data);
     if (unwrapped.kind === "outbox" || isMutationCommand(unwrapped.data)) return [];
-    const asked = decodeCommand(unwrapped.data);
-    this.decoded[position] = { data, asked };
-    return rangesRemovedBy(asked, timeMs, state, this.moves);
+    const request = decodeCommand(unwrapped.data);
+    this.predecoded[position] = { data, request };
+    return rangesRemovedBy(request, timeMs, state, this.moves);
   }
 
   apply(command: GroupCommand, state: GroupWriter): Uint8Array {
@@ -210,56 +212,58 @@ export class RaftMachine implements GroupMachine {
     if (unwrapped.kind === "outbox") {
       const { command: event } = unwrapped;
       const object = event.kind === "ended" ? event.object : undefined;
-      const away = object === undefined ? undefined : this.elsewhere(object);
-      if (away !== undefined) return encodeOutcome(away);
+      const moveRefusal = object === undefined ? undefined : this.refusalByMove(object);
+      if (moveRefusal !== undefined) return encodeOutcome(moveRefusal);
       this.events.run(event, command, this.recordWriter(state));
-      return DONE;
+      return EMPTY_RESULT;
     }
-    const ahead = this.decoded[command.position];
-    this.decoded[command.position] = undefined;
-    const asked = ahead?.data === command.data ? ahead.asked : decodeCommand(unwrapped.data);
-    if (this.timeMs > 0 || isTimed(asked)) this.timeMs = Math.max(this.timeMs, timeMs);
-    switch (asked.kind) {
+    const cached = this.predecoded[command.position];
+    this.predecoded[command.position] = undefined;
+    const request = cached?.data === command.data ? cached.request : decodeCommand(unwrapped.data);
+    if (this.timeMs > 0 || enablesExpiry(request)) this.timeMs = Math.max(this.timeMs, timeMs);
+    switch (request.kind) {
       case "write":
-        return encodeOutcome(this.decide(asked, { ...command, depth: unwrapped.depth }, state));
+        return encodeOutcome(
+          this.applyWrite(request, { ...command, depth: unwrapped.depth }, state),
+        );
       case "open-session":
-        this.sessions.register(timeMs, asked.session);
-        return DONE;
+        this.sessions.register(timeMs, request.session);
+        return EMPTY_RESULT;
       case "close-session":
-        this.sessions.close(timeMs, asked.session);
-        return DONE;
+        this.sessions.close(timeMs, request.session);
+        return EMPTY_RESULT;
       case "rewind":
         this.timeMs = Math.min(this.timeMs, timeMs);
         // Keys in memory expire in the order of their arrival, so a key with a future time would
         // keep all later ones from expiring.
         this.storeKeys();
         this.sessions.rewind(timeMs);
-        return DONE;
+        return EMPTY_RESULT;
       case "store-keys":
         this.storeKeys();
-        return DONE;
+        return EMPTY_RESULT;
       case "token":
         return encodeOutcome(
-          this.elsewhere(asked.id) ?? {
+          this.refusalByMove(request.id) ?? {
             kind: "token",
-            token: this.issue(command.term, asked.id, state),
+            token: this.issueToken(command.term, request.id, state),
           },
         );
       case "move":
-        return encodeOutcome(this.move(asked.command, state));
+        return encodeOutcome(this.applyMove(request.command, state));
       case "invocation":
-        return encodeOutcome(this.invocation(asked, command, state));
+        return encodeOutcome(this.applyInvocation(request, command, state));
       case "purge":
-        this.purge(asked.batch, state);
-        return DONE;
+        this.purge(request.batch, state);
+        return EMPTY_RESULT;
       case "index":
-        this.indexes.step(asked.wanted, { records: state, objects: objectReader(state) });
-        return DONE;
+        this.indexes.step(request.wanted, { records: state, objects: objectReader(state) });
+        return EMPTY_RESULT;
       case "expire":
-        this.expire(asked.limit, state);
+        this.expire(request.limit, state);
         return encodeOutcome({ kind: "expired" });
       default:
-        return assertNever(asked);
+        return assertNever(request);
     }
   }
 
@@ -269,7 +273,7 @@ export class RaftMachine implements GroupMachine {
   }
 
   /** Refuses objects whose slot is elsewhere. Runs first, as sessions and keys move with slots. */
-  private elsewhere(id: string): PartitionOutcome | undefined {
+  private refusalByMove(id: string): PartitionOutcome | undefined {
     const mark = this.moves.markOf(id);
     switch (mark.kind) {
       case "plain":
@@ -284,10 +288,10 @@ export class RaftMachine implements GroupMachine {
     }
   }
 
-  private move(command: MoveCommand, state: GroupWriter): PartitionOutcome {
+  private applyMove(command: MoveCommand, state: GroupWriter): PartitionOutcome {
     this.feed?.reset();
     const { outcome, objects } = this.moves.run(command, state);
-    this.count += objects;
+    this.objectCount += objects;
     if (command.kind === "arrive") this.tokenFloor = Math.max(this.tokenFloor, command.term);
     this.events.onMoveCommand(command, state);
     if (changesPlaces(command)) this.indexes.listener?.allChanged();
@@ -295,7 +299,7 @@ export class RaftMachine implements GroupMachine {
   }
 
   /** Adds the sessions and keys that arrive with a slot to those of this partition. */
-  private adopt(key: Uint8Array, value: Uint8Array): boolean {
+  private importRecord(key: Uint8Array, value: Uint8Array): boolean {
     if (isWaitingEvent(key)) this.events.outbox.noteImported(key);
     if (isQueueKey(key)) this.onQueued?.(key);
     this.mayHaveMarkers ||= isMarkerKey(key);
@@ -319,7 +323,7 @@ export class RaftMachine implements GroupMachine {
     return { term: newest.term, sequence: newest.sequence + 1 };
   }
 
-  private issue(
+  private issueToken(
     term: number,
     id: string,
     state: GroupWriter,
@@ -336,13 +340,17 @@ export class RaftMachine implements GroupMachine {
     return this.tokenFloor > 0 && token.term <= this.tokenFloor;
   }
 
-  private decide(command: WriteCommand, at: WriteMoment, state: GroupWriter): PartitionOutcome {
+  private applyWrite(
+    command: WriteCommand,
+    at: WriteContext,
+    state: GroupWriter,
+  ): PartitionOutcome {
     const { identity } = command;
-    const away = this.elsewhere(command.write.id);
-    if (away !== undefined) return away;
+    const moveRefusal = this.refusalByMove(command.write.id);
+    if (moveRefusal !== undefined) return moveRefusal;
     if (this.mayHaveMarkers && isErased(state, command.write.id)) return { kind: "ERASED" };
-    if (identity === undefined) return this.write(command, at, state);
-    const execute = (): Uint8Array => encodeOutcome(this.write(command, at, state));
+    if (identity === undefined) return this.executeWrite(command, at, state);
+    const execute = (): Uint8Array => encodeOutcome(this.executeWrite(command, at, state));
     return outcomeOf(
       identity.kind === "key" && this.storedKeys !== undefined
         ? this.storedKeys.apply(at.timeMs, identity, this.recordWriter(state), execute)
@@ -350,9 +358,9 @@ export class RaftMachine implements GroupMachine {
     );
   }
 
-  private write(
+  private executeWrite(
     { write, token }: WriteCommand,
-    at: WriteMoment,
+    at: WriteContext,
     state: GroupWriter,
   ): PartitionOutcome {
     if (token !== undefined && this.isStale(token, write.id, state)) return { kind: "token-stale" };
@@ -365,9 +373,9 @@ export class RaftMachine implements GroupMachine {
     this.events.appendForWrite(planned, at, this.recordWriter(state));
     if (plan.changes.length > 0) {
       const edited = editedRowsOf(write, () => timedSource({ state }, this));
-      this.store(plan.changes, state, write);
+      this.storeChanges(plan.changes, state, write);
       this.rowEdits.note(write.id, edited, plan.version);
-      this.noteChange(write.id, plan, state, at.timeMs);
+      this.onObjectChanged(write.id, plan, state, at.timeMs);
     } else if (write.kind === "delete") {
       // An object that was never written can have workflows.
       wakeWorkflows(this.recordWriter(state), { object: write.id, isDeleted: true }, at.timeMs);
@@ -380,7 +388,11 @@ export class RaftMachine implements GroupMachine {
     return { kind: "done", version: plan.version, repeated: false };
   }
 
-  private store(changes: readonly ObjectChange[], state: GroupWriter, write?: ObjectWrite): void {
+  private storeChanges(
+    changes: readonly ObjectChange[],
+    state: GroupWriter,
+    write?: ObjectWrite,
+  ): void {
     if (this.feed !== undefined && write !== undefined) {
       this.feed.record(write, state, () => changes.forEach((one) => keepChange(one, state)));
       return;
@@ -390,13 +402,13 @@ export class RaftMachine implements GroupMachine {
   }
 
   /** Counts and indexes a changed object, and wakes the workflows that wait for it. */
-  private noteChange(
+  private onObjectChanged(
     object: string,
     { changes, objects }: { readonly changes: readonly ObjectChange[]; readonly objects: number },
     state: GroupWriter,
     timeMs: number,
   ): void {
-    this.count += objects;
+    this.objectCount += objects;
     this.reindex([object], state);
     this.watcher?.objectWritten(object, changes);
     wakeWorkflows(this.recordWriter(state), { object, isDeleted: objects < 0 }, timeMs);
@@ -409,47 +421,47 @@ export class RaftMachine implements GroupMachine {
   }
 
   /** Applies an invocation command. The writes of an exclusive call are atomic with its end. */
-  private invocation(
-    asked: LoggedProposal,
+  private applyInvocation(
+    request: LoggedProposal,
     { index, term, timeMs }: GroupCommand,
     state: GroupWriter,
   ): PartitionOutcome {
-    const { command, place, effects, fence, outbox = [] } = asked;
+    const { command, place, effects, fence, outbox = [] } = request;
     if (command.kind === "replace")
-      return this.replace(command.data, { index, term, timeMs }, state);
-    const across = runAcrossSlots(command, this.moves.ledger, state, timeMs);
-    if (across === "moving") return { kind: across };
-    if (across === "done") return { kind: "invocation", outcome: { kind: across } };
-    const away = this.elsewhere(place);
-    if (away?.kind === "moved") deleteMovedInvocation(command, state);
-    if (away !== undefined) return away;
-    const closed = this.mayHaveMarkers ? refusalByErasure(asked, state) : undefined;
-    if (closed !== undefined) return { kind: closed };
-    let decided = decidedResultOf(asked, state);
-    const checked = decided ? withoutResult(command) : command;
-    const refused = refusalOfCommit(checked, enteredBy(asked), state, timeMs);
+      return this.applyReplace(command.data, { index, term, timeMs }, state);
+    const crossSlot = runAcrossSlots(command, this.moves.ledger, state, timeMs);
+    if (crossSlot === "moving") return { kind: crossSlot };
+    if (crossSlot === "done") return { kind: "invocation", outcome: { kind: crossSlot } };
+    const moveRefusal = this.refusalByMove(place);
+    if (moveRefusal?.kind === "moved") deleteMovedInvocation(command, state);
+    if (moveRefusal !== undefined) return moveRefusal;
+    const erasureRefusal = this.mayHaveMarkers ? refusalByErasure(request, state) : undefined;
+    if (erasureRefusal !== undefined) return { kind: erasureRefusal };
+    let newResult = decidedResultOf(request, state);
+    const checked = newResult ? withoutResult(command) : command;
+    const refused = refusalOfCommit(checked, enteredBy(request), state, timeMs);
     if (refused !== undefined) return { kind: "invocation", outcome: refused };
-    if (this.isFencedOff(asked, term, state)) return { kind: "token-stale" };
+    if (this.isFencedOff(request, term, state)) return { kind: "token-stale" };
     const at = { index, timeMs, depth: effects?.depth ?? 0 };
-    for (const write of writesOf(asked)) {
-      const written = this.write({ kind: "write", write, ...WITHOUT }, at, state);
+    for (const write of writesOf(request)) {
+      const written = this.executeWrite({ kind: "write", write, ...UNGUARDED }, at, state);
       // Only the first write has a condition, so a failure leaves the state unchanged.
       if (written.kind !== "done") return written;
     }
-    if (fence !== undefined) this.issue(term, place, state, fence.after);
+    if (fence !== undefined) this.issueToken(term, place, state, fence.after);
     for (const one of outbox) this.events.run(one, at, this.recordWriter(state));
     const versionOf = (id: string): number => versionsAt(objectReader(state), this.timeMs)(id);
-    if (storesOtherCalls(asked)) decided &&= decidedResultOf(asked, state);
-    const rest = decided ? checked : command;
-    const outcome = runInvocation(rest, this.recordWriter(state), timeMs, versionOf);
-    if (decided !== undefined) putNewResult(decided, this.writersOf(state).inserting, timeMs);
+    if (storesOtherCalls(request)) newResult &&= decidedResultOf(request, state);
+    const toRun = newResult ? checked : command;
+    const outcome = runInvocation(toRun, this.recordWriter(state), timeMs, versionOf);
+    if (newResult !== undefined) putNewResult(newResult, this.writersOf(state).inserting, timeMs);
     if (command.kind === "scrub") this.scrubbedIndex = index;
-    const erasure = applyErasure(asked, this.recordWriter(state), timeMs);
+    const erasure = applyErasure(request, this.recordWriter(state), timeMs);
     this.mayHaveMarkers ||= erasure !== undefined;
     return { kind: "invocation", outcome: erasure ?? outcome };
   }
 
-  private replace(
+  private applyReplace(
     data: Uint8Array,
     { index, term, timeMs }: Pick<GroupCommand, "index" | "term" | "timeMs">,
     state: GroupWriter,
@@ -469,17 +481,20 @@ export class RaftMachine implements GroupMachine {
         return isRefused;
       },
       keep: (id, plan) => {
-        this.store(plan.changes, state);
-        this.noteChange(id, plan, state, timeMs);
+        this.storeChanges(plan.changes, state);
+        this.onObjectChanged(id, plan, state, timeMs);
       },
       fence: (id) => {
-        if (newestToken(id, state) !== undefined) this.issue(term, id, state);
+        if (newestToken(id, state) !== undefined) this.issueToken(term, id, state);
       },
     });
     return { kind: "invocation", outcome: { kind: "replaced", verdicts } };
   }
 
-  /** The version does not show a failed predecessor: a direct write can produce the same number. */
+  /**
+   * Whether the call has lost the right to commit, by its token or its fence. The object's version
+   * cannot show that the call before it has failed, as a direct write can produce the same number.
+   */
   private isFencedOff(
     { place, effects, fence }: LoggedProposal,
     term: number,
@@ -520,10 +535,10 @@ export class RaftMachine implements GroupMachine {
 
   private expire(limit: number, state: GroupWriter): void {
     for (const { key, id } of dueObjects(state, this.timeMs, limit)) {
-      const ending = planEnding(objectReader(state), id, this.timeMs);
-      if (ending !== undefined) {
-        this.store(ending.changes, state);
-        this.noteChange(id, ending, state, this.timeMs);
+      const expiry = planEnding(objectReader(state), id, this.timeMs);
+      if (expiry !== undefined) {
+        this.storeChanges(expiry.changes, state);
+        this.onObjectChanged(id, expiry, state, this.timeMs);
       }
       state.set(key, undefined);
     }
@@ -542,12 +557,13 @@ export class RaftMachine implements GroupMachine {
     this.tokenFloor = Math.max(this.tokenFloor, tokenFloor);
   }
 
-  private keep(key: (shard: number) => Uint8Array, value: Uint8Array | undefined): void {
+  /** Stores or deletes a record of the session table. */
+  private persist(key: (shard: number) => Uint8Array, value: Uint8Array | undefined): void {
     const { state } = this;
     if (state === undefined) return;
-    const whole = key(state.number);
-    state.set(whole, value);
-    this.watcher?.recordWritten(whole, value, state);
+    const storeKey = key(state.number);
+    state.set(storeKey, value);
+    this.watcher?.recordWritten(storeKey, value, state);
   }
 }
 
@@ -556,13 +572,13 @@ function withoutResult(command: InvocationCommand): InvocationCommand {
 }
 
 /** Whether objects can expire from this command on. */
-function isTimed(asked: PartitionCommand): boolean {
-  if (asked.kind === "write") return hasEnds(asked.write);
-  if (asked.kind === "invocation") return asked.effects?.writes.some(hasEnds) === true;
-  return asked.kind === "expire";
+function enablesExpiry(request: PartitionCommand): boolean {
+  if (request.kind === "write") return hasTtl(request.write);
+  if (request.kind === "invocation") return request.effects?.writes.some(hasTtl) === true;
+  return request.kind === "expire";
 }
 
-function hasEnds(write: ObjectWrite): boolean {
+function hasTtl(write: ObjectWrite): boolean {
   const terms = termsOf(write);
   return terms?.ttlMs !== undefined || terms?.entryTtls !== undefined;
 }

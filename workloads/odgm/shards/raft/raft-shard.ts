@@ -37,7 +37,7 @@ import type {
   Lead,
   ObjectPage,
   PageOf,
-  ReadWish,
+  ReadRequest,
   Shard,
   ShardIndexes,
   Standing,
@@ -104,10 +104,11 @@ export interface RaftShardOptions {
   readonly onChange: () => void;
 }
 
-interface Behind {
+/** A read that waits until the replica has applied the entry `index`. */
+interface ReadWaiter {
   readonly index: LogIndex;
   readonly done: (failure: GrpcFailure | undefined) => void;
-  readonly stop: () => void;
+  readonly cancelTimeout: () => void;
 }
 
 /** One replica of one partition. */
@@ -122,8 +123,9 @@ export class RaftShard implements Shard {
   readonly rowEdits = this.machine.rowEdits;
   private readonly group: Group;
   private readonly source: ObjectSource;
-  private readonly starts: StartFence;
-  private readonly behind = new Set<Behind>();
+  private readonly startFence: StartFence;
+  /** Filled by `awaitMarks`. A waiter leaves when its entry is applied, or else with a failure. */
+  private readonly readWaiters = new Set<ReadWaiter>();
   private slotWatcher: SlotWatcher | undefined;
   private listener: ChangeListener | undefined;
   /** False while the constructor opens the group, which can call back. */
@@ -147,7 +149,7 @@ export class RaftShard implements Shard {
     this.group = options.open({
       machine: this.machine,
       wanted: options.settings.wanted,
-      onApplied: (index) => this.caughtUp(index),
+      onApplied: (index) => this.onApplied(index),
       onChange: () => {
         if (this.isOpen) this.invocations.leases.noteChange();
         options.onChange();
@@ -155,18 +157,18 @@ export class RaftShard implements Shard {
     });
     this.hold = this.group.hold;
     this.source = timedSource(this.group, this.machine);
-    this.starts = new StartFence(this.group, this.machine.moves, this.partition);
+    this.startFence = new StartFence(this.group, this.machine.moves, this.partition);
     this.slots = this.makeSlots();
     this.events = new RaftEvents(this.group, this.machine.events, options.timers, (outcome) =>
-      refusalOfCommand(outcome, this.at),
+      refusalOfCommand(outcome, this.refusalContext),
     );
-    const { partition, group, machine, events, starts } = this;
+    const { partition, group, machine, events, startFence } = this;
     this.invocations = new RaftInvocations({
       partition,
       group,
       machine,
       events,
-      starts,
+      startFence,
       timers: options.timers,
       decode: (outcome) => this.invocationOutcome(outcome),
     });
@@ -184,11 +186,11 @@ export class RaftShard implements Shard {
     if (hasFunctions === true) this.invocations.format.reaches(levelOfFormat(callFormat));
   }
 
-  private invocationOutcome(logged: CommandOutcome): InvocationOutcome | GrpcFailure {
-    const decided = this.decided(logged);
-    if ("code" in decided) return decided;
-    if (decided.kind === "invocation") return decided.outcome;
-    const outcome = this.writeOutcome(decided, { id: "", view: false });
+  private invocationOutcome(commandOutcome: CommandOutcome): InvocationOutcome | GrpcFailure {
+    const result = this.decodeResult(commandOutcome);
+    if ("code" in result) return result;
+    if (result.kind === "invocation") return result.outcome;
+    const outcome = this.writeOutcome(result, { id: "", view: false });
     return outcome.kind === "refused" ? outcome.failure : effectsOutdated();
   }
 
@@ -227,13 +229,13 @@ export class RaftShard implements Shard {
           done(refusal);
           return;
         }
-        const release = command.kind === "cut-over" ? this.starts.hold(command.id) : undefined;
+        const release = command.kind === "cut-over" ? this.startFence.hold(command.id) : undefined;
         group.propose(encodeCommand({ kind: "move", command }), (outcome) => {
           release?.();
           if (changesPlaces(command)) this.listener?.slotsChanged();
-          const decided = this.decided(outcome);
-          if ("code" in decided) done(decided);
-          else if (decided.kind === "move") done(decided.outcome);
+          const result = this.decodeResult(outcome);
+          if ("code" in result) done(result);
+          else if (result.kind === "move") done(result.outcome);
         });
       },
       watch: (watcher) => {
@@ -303,23 +305,23 @@ export class RaftShard implements Shard {
     return this.group.view();
   }
 
-  whenReadable(wish: ReadWish, done: WhenReadable): void {
-    const unfit = this.unfit();
-    if (unfit !== undefined) {
-      done(unfit);
+  whenReadable(demand: ReadRequest, done: WhenReadable): void {
+    const refusal = this.notReadyRefusal();
+    if (refusal !== undefined) {
+      done(refusal);
       return;
     }
     // A staleness bound is met by a linearizable read.
-    const isStrong = wish.strong || wish.boundMs !== undefined;
-    const after = isStrong ? (): void => this.readNewest(done) : (): void => done(undefined);
-    this.whenSeen(wish, (failure) => {
-      if (failure === undefined) after();
+    const isStrong = demand.strong || demand.boundMs !== undefined;
+    const read = isStrong ? (): void => this.readLinearizable(done) : (): void => done(undefined);
+    this.awaitMarks(demand, (failure) => {
+      if (failure === undefined) read();
       else done(failure);
     });
   }
 
   /** Why this replica cannot serve any read; undefined if it can. */
-  private unfit(): GrpcFailure | undefined {
+  private notReadyRefusal(): GrpcFailure | undefined {
     const { standing, standingMessage } = this.group;
     const text = `partition ${this.partition}: ${standingMessage}`;
     switch (standing) {
@@ -336,7 +338,7 @@ export class RaftShard implements Shard {
     }
   }
 
-  private readNewest(done: WhenReadable): void {
+  private readLinearizable(done: WhenReadable): void {
     this.group.read(this.leaseReads ? "lease" : "quorum", (ready) => {
       if (ready.kind === "refused") {
         done(this.readRefusal(ready));
@@ -366,39 +368,39 @@ export class RaftShard implements Shard {
   }
 
   /** Waits until the applied state has reached the caller's marks. */
-  private whenSeen(wish: ReadWish, done: (failure: GrpcFailure | undefined) => void): void {
+  private awaitMarks(demand: ReadRequest, done: (failure: GrpcFailure | undefined) => void): void {
     const { history, basicHistory } = this.options;
     const isKnown = (name: string): boolean => name === history || name === basicHistory;
-    if (wish.marks.some(({ incarnation }) => !isKnown(incarnation))) {
+    if (demand.marks.some(({ incarnation }) => !isKnown(incarnation))) {
       const text = `partition ${this.partition} was reset after the session wrote to it`;
       done(refuse("SESSION_LOST", text));
       return;
     }
-    const index = wish.marks.reduce((most, mark) => Math.max(most, mark.index), 0);
+    const index = demand.marks.reduce((highest, mark) => Math.max(highest, mark.index), 0);
     if (index <= this.group.appliedIndex) {
       done(undefined);
       return;
     }
-    const behind: Behind = {
+    const waiter: ReadWaiter = {
       index,
       done,
-      stop: this.options.timers.schedule(wish.waitMs, () => {
-        this.behind.delete(behind);
+      cancelTimeout: this.options.timers.schedule(demand.waitMs, () => {
+        this.readWaiters.delete(waiter);
         const text = `partition ${this.partition}: this replica has not reached entry ${index}`;
         done(refuse("REPLICA_BEHIND", text));
       }),
     };
-    this.behind.add(behind);
+    this.readWaiters.add(waiter);
   }
 
-  private caughtUp(index: LogIndex): void {
+  private onApplied(index: LogIndex): void {
     this.events.releaseHeldWrites();
     this.invocations.format.resume();
-    for (const behind of this.behind) {
-      if (behind.index > index) continue;
-      this.behind.delete(behind);
-      behind.stop();
-      behind.done(undefined);
+    for (const waiter of this.readWaiters) {
+      if (waiter.index > index) continue;
+      this.readWaiters.delete(waiter);
+      waiter.cancelTimeout();
+      waiter.done(undefined);
     }
   }
 
@@ -419,23 +421,23 @@ export class RaftShard implements Shard {
     }
     const command = encodeCommand({ kind: "write", write, identity, token });
     this.events.proposeWrite(write, command, depth ?? 0, (outcome) => {
-      const decided = this.decided(outcome);
-      if ("code" in decided) {
-        done({ kind: "refused", failure: decided });
+      const result = this.decodeResult(outcome);
+      if ("code" in result) {
+        done({ kind: "refused", failure: result });
         return;
       }
-      done(this.writeOutcome(decided, { id: write.id, view: options.view }));
+      done(this.writeOutcome(result, { id: write.id, view: options.view }));
     });
   }
 
   private writeOutcome(
     outcome: PartitionOutcome,
-    asked: { readonly id: string; readonly view: boolean },
+    request: { readonly id: string; readonly view: boolean },
   ): WriteOutcome {
     switch (outcome.kind) {
       case "done": {
         // This is the state right after the write, or for a repeated write the current state.
-        const object = asked.view ? readMerged(this.source, asked.id) : undefined;
+        const object = request.view ? readMerged(this.source, request.id) : undefined;
         return { ...outcome, object };
       }
       case "version-mismatch":
@@ -445,7 +447,7 @@ export class RaftShard implements Shard {
         return outcome;
       case "moved":
       case "moving":
-        return { kind: "refused", failure: this.elsewhere(outcome) };
+        return { kind: "refused", failure: this.movedRefusal(outcome) };
       case "token":
       case "move":
       case "invocation":
@@ -463,7 +465,9 @@ export class RaftShard implements Shard {
     }
   }
 
-  private elsewhere(outcome: Extract<PartitionOutcome, { kind: "moved" | "moving" }>): GrpcFailure {
+  private movedRefusal(
+    outcome: Extract<PartitionOutcome, { kind: "moved" | "moving" }>,
+  ): GrpcFailure {
     const { partition } = this;
     if (outcome.kind === "moving") return stillMoving(partition);
     const isInTransit = this.machine.moves.ledger.outgoing.some(
@@ -474,20 +478,20 @@ export class RaftShard implements Shard {
   }
 
   openSession(session: string, done: (failure: GrpcFailure | undefined) => void): void {
-    this.session("open-session", session, done);
+    this.proposeSessionCommand("open-session", session, done);
   }
 
   closeSession(session: string, done: (failure: GrpcFailure | undefined) => void): void {
-    this.session("close-session", session, done);
+    this.proposeSessionCommand("close-session", session, done);
   }
 
-  private session(
+  private proposeSessionCommand(
     kind: "open-session" | "close-session",
     session: string,
     done: (failure: GrpcFailure | undefined) => void,
   ): void {
     this.group.propose(encodeCommand({ kind, session }), (outcome) => {
-      done(outcome.kind === "applied" ? undefined : refusalOfCommand(outcome, this.at));
+      done(outcome.kind === "applied" ? undefined : refusalOfCommand(outcome, this.refusalContext));
     });
   }
 
@@ -499,21 +503,21 @@ export class RaftShard implements Shard {
     if (isHeld !== undefined) this.invocations.leases.hold(id, isHeld);
     this.invocations.leases.revoke(id);
     this.group.propose(encodeCommand({ kind: "token", id }), (outcome) => {
-      const decided = this.decided(outcome);
-      if ("code" in decided) done(decided);
-      else if (decided.kind === "token") done(decided.token);
-      else if (decided.kind === "moved" || decided.kind === "moving") done(this.elsewhere(decided));
+      const result = this.decodeResult(outcome);
+      if ("code" in result) done(result);
+      else if (result.kind === "token") done(result.token);
+      else if (result.kind === "moved" || result.kind === "moving") done(this.movedRefusal(result));
     });
   }
 
-  private get at() {
+  private get refusalContext() {
     return { partition: this.partition, standingMessage: this.group.standingMessage };
   }
 
-  private decided(outcome: CommandOutcome): PartitionOutcome | GrpcFailure {
+  private decodeResult(outcome: CommandOutcome): PartitionOutcome | GrpcFailure {
     return outcome.kind === "applied"
       ? decodeOutcome(outcome.result)
-      : refusalOfCommand(outcome, this.at);
+      : refusalOfCommand(outcome, this.refusalContext);
   }
 
   get(id: string, omits?: TableFilter): StoredObject | undefined {
@@ -555,24 +559,24 @@ export class RaftShard implements Shard {
 
   /** Deletes the local replica; see {@link Group.remove}. */
   remove(): void {
-    this.failBehind();
+    this.failWaiters();
     this.group.remove();
   }
 
   close(): void {
-    this.failBehind();
+    this.failWaiters();
     this.group.close();
   }
 
-  private failBehind(): void {
+  private failWaiters(): void {
     this.events.close();
     this.invocations.leases.noteChange();
     this.invocations.format.endWaits();
-    for (const { stop, done } of this.behind) {
-      stop();
+    for (const { cancelTimeout, done } of this.readWaiters) {
+      cancelTimeout();
       done(refuse("SHUTTING_DOWN", `partition ${this.partition} is being closed here`));
     }
-    this.behind.clear();
+    this.readWaiters.clear();
   }
 }
 
