@@ -23,25 +23,25 @@ const TOLD_MAX = 1_000;
 type Headers = Readonly<Record<string, string>>;
 
 /** Adds the host's headers to the answer of a successful run. */
-export function completedAnswer(what: MethodCall, attempt: Attempt, answer: Answer): Answer {
-  const isRecorded = what.options.readonly === true && handedOn()[RETRIED_BY_HEADER] === "durable";
-  const added = isRecorded ? { [READONLY_HEADER]: "true" } : reportHeaders(what, attempt);
+export function completedAnswer(ctx: MethodCall, attempt: Attempt, answer: Answer): Answer {
+  const isRecorded = ctx.options.readonly === true && handedOn()[RETRIED_BY_HEADER] === "durable";
+  const added = isRecorded ? { [READONLY_HEADER]: "true" } : reportHeaders(ctx, attempt);
   return added === undefined ? answer : { ...answer, headers: { ...answer.headers, ...added } };
 }
 
 /** Converts the failure of a run into the error that its handler throws. */
-export function completedFailure(what: MethodCall, attempt: Attempt, thrown: unknown): unknown {
+export function completedFailure(ctx: MethodCall, attempt: Attempt, thrown: unknown): unknown {
   if (isUndecided(thrown) || thrown instanceof StorageFull) return thrown;
   const known = thrown instanceof FunctionError ? thrown : undefined;
   const error = known?.code === "APP_ERROR" && isOaaSError(known.cause) ? known.cause : thrown;
-  const added = { ...reportHeaders(what, attempt, { error }), ...errorHeaders(what, error) };
+  const added = { ...reportHeaders(ctx, attempt, { error }), ...errorHeaders(ctx, error) };
   const isSystemError = (known?.code ?? "SYSTEM_ERROR") === "SYSTEM_ERROR";
   if (isSystemError && (REPORT_HEADER in added || isGivenUp(error)))
     added[GIVEN_UP_HEADER] = "true";
   if (isSystemError && isOverLimit(error)) added[LIMIT_HEADER] = "true";
   if (Object.keys(added).length === 0) return thrown;
   if (known === undefined)
-    return new MethodFailure(thrown, { headers: added }, isToldMismatch(what, thrown));
+    return new MethodFailure(thrown, { headers: added }, isToldMismatch(ctx, thrown));
   const headers = { ...known.answer.headers, ...added };
   return new FunctionError(known.code, known.message, known.cause, { ...known.answer, headers });
 }
@@ -72,9 +72,9 @@ function errorHeaders({ call, world, ref }: MethodCall, error: unknown): Headers
 }
 
 /** One edit can park thousands of calls, so a process logs each mismatch once. */
-function isToldMismatch({ told, call }: MethodCall, thrown: unknown): boolean {
+function isToldMismatch({ loggedWarnings, call }: MethodCall, thrown: unknown): boolean {
   if (!(thrown instanceof CodeChanged) || call.check !== undefined) return false;
-  if (told.has(thrown.mismatch)) return true;
-  if (told.size < TOLD_MAX) told.add(thrown.mismatch);
+  if (loggedWarnings.has(thrown.mismatch)) return true;
+  if (loggedWarnings.size < TOLD_MAX) loggedWarnings.add(thrown.mismatch);
   return false;
 }

@@ -42,7 +42,7 @@ export class Attempt {
   readonly run: Run;
   /** Set by `openWorkflow`. */
   workflow: Workflow | undefined;
-  readonly #what: MethodCall;
+  readonly #ctx: MethodCall;
   /** Made on first use, because most methods make no request. */
   #nestedCalls: NestedCalls | undefined;
   /** Set by `openSteps`, only for a durable method. */
@@ -50,10 +50,10 @@ export class Attempt {
   /** Made by the first `emit`. */
   #emitter: Emitter | undefined;
 
-  constructor(what: MethodCall) {
-    this.#what = what;
-    this.run = new Run(what);
-    if (!what.reruns.isEmpty) this.#nestedCalls = new NestedCalls(what, this.run);
+  constructor(ctx: MethodCall) {
+    this.#ctx = ctx;
+    this.run = new Run(ctx);
+    if (!ctx.reruns.isEmpty) this.#nestedCalls = new NestedCalls(ctx, this.run);
   }
 
   /**
@@ -67,7 +67,7 @@ export class Attempt {
   /** The method's `this.step`. */
   get step(): Step {
     const steps = this.#steps;
-    if (steps === undefined) return refusingStep(this.#what.name);
+    if (steps === undefined) return refusingStep(this.#ctx.name);
     return ((name, body, options) => {
       const emitting = this.#withEmit(body);
       const run = this.workflow?.concurrent?.interruption.signalled(name, emitting) ?? emitting;
@@ -96,11 +96,11 @@ export class Attempt {
   }
 
   #emit(value: unknown, scope: Scope | undefined): void {
-    const { world, name, ref } = this.#what;
+    const { world, name, ref } = this.#ctx;
     if (scope === undefined ? this.run.hasEnded : scope.state !== "running") {
       world.warn(`${name} has called emit after it or its step had ended: ${LATE_EMIT}`, ref);
     }
-    (this.#emitter ??= new Emitter(this.#what)).emit(value, this.#chunkSource(scope));
+    (this.#emitter ??= new Emitter(this.#ctx)).emit(value, this.#chunkSource(scope));
   }
 
   /** Undefined if the calling code has outlived its step or its run, or has emitted this before. */
@@ -113,7 +113,7 @@ export class Attempt {
   }
 
   get #nested(): NestedCalls {
-    return (this.#nestedCalls ??= new NestedCalls(this.#what, this.run));
+    return (this.#nestedCalls ??= new NestedCalls(this.#ctx, this.run));
   }
 
   async openSteps(): Promise<void> {
@@ -121,8 +121,8 @@ export class Attempt {
   }
 
   async #loadSteps(): Promise<Steps> {
-    this.#steps = await Steps.open(this.#what, this.run, this.#nested);
-    const serving = this.#what.call.terms?.serving;
+    this.#steps = await Steps.open(this.#ctx, this.run, this.#nested);
+    const serving = this.#ctx.call.terms?.serving;
     const owner = serving && otherOwnerOf(this.#steps.journal, serving);
     if (owner !== undefined) throw ownedBy(owner);
     this.#steps.onStepFailed = (name) => this.#emitter?.withdraw(stepSource(name));
@@ -131,24 +131,24 @@ export class Attempt {
 
   async openWorkflow(terms: WorkflowTerms, check: CheckCondition): Promise<Workflow> {
     const steps = await this.#loadSteps();
-    this.workflow = new Workflow(this.#what, { run: this.run, steps, terms, check });
+    this.workflow = new Workflow(this.#ctx, { run: this.run, steps, terms, check });
     steps.gate = this.workflow;
     return this.workflow;
   }
 
   /** Applies the method's schema to its argument, within the time limit. */
   parse(argument: unknown): Promise<unknown> {
-    const { input } = this.#what.options;
+    const { input } = this.#ctx.options;
     const parse = async (): Promise<unknown> =>
       input === undefined ? argument : await this.run.within(() => parseInput(input, argument));
     const journal = this.workflow && this.#steps?.journal;
-    return journal === undefined ? parse() : acceptedInput(this.#what, journal, argument, parse);
+    return journal === undefined ? parse() : acceptedInput(this.#ctx, journal, argument, parse);
   }
 
   /** Loads the notes that earlier runs of an ordinary call have stored. */
   async openNotes(): Promise<void> {
-    const { world, ref, call } = this.#what;
-    const nested = new NestedCalls(this.#what, this.run, await world.listSteps(ref, call.id ?? ""));
+    const { world, ref, call } = this.#ctx;
+    const nested = new NestedCalls(this.#ctx, this.run, await world.listSteps(ref, call.id ?? ""));
     nested.resume(nested.notes && readYield(nested.notes.journal));
     this.#nestedCalls = nested;
   }
@@ -164,7 +164,7 @@ export class Attempt {
 
   /** See `World.remember`. */
   remember<T>(ref: ObjectRef, query: readonly string[], read: () => Promise<T>): Promise<T> {
-    const steps = this.#what.call.terms?.holds === true ? this.#steps : undefined;
+    const steps = this.#ctx.call.terms?.holds === true ? this.#steps : undefined;
     if (steps === undefined || steps.current !== undefined) return read();
     return steps.reads.valueOf(ref, query, read);
   }
@@ -173,7 +173,7 @@ export class Attempt {
   checkInsideStep(action: string): void {
     if (this.#steps === undefined || this.#steps.current !== undefined) return;
     const fix = "a retry would get another result, so put it into this.step";
-    const message = `${action} is outside a step of the durable ${this.#what.name}: ${fix}`;
+    const message = `${action} is outside a step of the durable ${this.#ctx.name}: ${fix}`;
     this.workflow?.refuse(message);
     const error = new Error(message);
     this.run.abandon(error, "fatal");
@@ -187,7 +187,7 @@ export class Attempt {
   checkOutsideStep(action: string): void {
     const step = this.#steps?.current;
     if (step === undefined) return;
-    const { world, ref, name, call } = this.#what;
+    const { world, ref, name, call } = this.#ctx;
     const fix = "a retry skips the step and would lose it, so move it after the step";
     if (call.terms?.holds !== true) {
       world.warn(`${name} has a send, an alarm or destroy inside a step: ${fix}`, ref);
@@ -222,9 +222,9 @@ export class Attempt {
     const keys =
       given === undefined
         ? this.#nested.nextKeys(callee)
-        : { ...authorsKeys(this.#what, target, method, given), isAuthorsKey: true };
+        : { ...authorsKeys(this.#ctx, target, method, given), isAuthorsKey: true };
     const queueing = { ...keys, signal: this.run.signal };
-    const { world } = this.#what;
+    const { world } = this.#ctx;
     return this.write(this.#nested.nameOf(keys), () =>
       world.send(target, method, callee.payload, queueing),
     );
@@ -269,7 +269,7 @@ export class Attempt {
 
   /** Describes the attempt of a durable call, and warns of the steps that it has not reached. */
   report(thrown?: Thrown): AttemptReport {
-    const { world, ref, name, call } = this.#what;
+    const { world, ref, name, call } = this.#ctx;
     const steps = this.#steps;
     const ending = this.run.abandonment?.error;
     const suspension = ending instanceof Suspended ? ending.suspension : undefined;
@@ -322,7 +322,7 @@ export class Attempt {
     await steps?.journal.flush();
     await this.#nested.settle(thrown, isRetried).finally(() => this.#recordYield());
     if (!isRetried || this.run.abandonment !== undefined) return;
-    const holds = this.#what.call.terms?.holds === true;
+    const holds = this.#ctx.call.terms?.holds === true;
     if ((await steps.failures.escape(thrown.error, holds)) || isGivenUp(thrown.error)) {
       this.run.abandon(standing(thrown.error), "fatal");
     }
@@ -339,7 +339,7 @@ export class Attempt {
    * would overlap with the next one.
    */
   #watchMember(): () => void {
-    const { signal } = this.#what.call;
+    const { signal } = this.#ctx.call;
     const abort = (): void => this.run.abort(notNow("the data pod has ended the attempt"));
     if (signal.aborted) abort();
     signal.addEventListener("abort", abort);

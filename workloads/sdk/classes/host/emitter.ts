@@ -18,7 +18,7 @@ export type ChunkSource = Pick<EmittedItem, "step" | "scope">;
 
 /** The chunks of one run of a method. */
 export class Emitter {
-  readonly #what: MethodCall;
+  readonly #ctx: MethodCall;
   readonly #run = randomUUID();
   /** The scopes that have chunks of this run. */
   readonly #scopes = new Set<string>();
@@ -29,13 +29,13 @@ export class Emitter {
   /** Settles when no item is left to post. Set by the first item after that. */
   #posting: Promise<void> | undefined;
 
-  constructor(what: MethodCall) {
-    this.#what = what;
+  constructor(ctx: MethodCall) {
+    this.#ctx = ctx;
   }
 
   /** Queues a chunk. Without a source it is only checked, because no listener may get it. */
   emit(value: unknown, source: ChunkSource | undefined): void {
-    const { name, options, world, ref } = this.#what;
+    const { name, options, world, ref } = this.#ctx;
     if (options.readonly === true || options.stateless === true) {
       throw new Error(`emit needs a method that writes, or a workflow, and ${name} is neither`);
     }
@@ -61,7 +61,7 @@ export class Emitter {
 
   #add(item: EmittedItem): void {
     // Only a call with a key can have listeners.
-    const { id } = this.#what.call;
+    const { id } = this.#ctx.call;
     if (id === undefined) return;
     const bytes = itemBytes(item);
     if (this.#bytes + bytes > STREAM_BYTES_MAX.call) this.#drop();
@@ -76,7 +76,7 @@ export class Emitter {
   }
 
   async #post(id: string): Promise<void> {
-    const { world, ref, name } = this.#what;
+    const { world, ref, name } = this.#ctx;
     // The chunks that the method emits without a pause share one batch.
     await Promise.resolve();
     try {

@@ -13,13 +13,13 @@ export function isGrantRun({ call }: MethodCall): boolean {
 }
 
 /** Throws if the caller cannot use a grant, or the method cannot give one. */
-export function grantAnswerOf(what: MethodCall, { grant }: Granted): Answer {
-  const { name, options, world, ref, startMs } = what;
+export function grantAnswerOf(ctx: MethodCall, { grant }: Granted): Answer {
+  const { name, options, world, ref, startMs } = ctx;
   const { kind } = grant;
   if (options.readonly !== true || options.stateless === true) {
     throw new Error(`${name} returns a ${kind}, so it must be readonly and not stateless`);
   }
-  if (!isGrantRun(what)) {
+  if (!isGrantRun(ctx)) {
     const fix = `open it with ${kind}(object).${name}() of the client`;
     throw new FunctionError("INVALID_REQUEST", `${name} returns a ${kind}, not a value: ${fix}`);
   }

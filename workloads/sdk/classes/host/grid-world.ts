@@ -77,22 +77,22 @@ import type { HostWorld, LogLevel, Queueing, ReadOptions, Sealed } from "../api/
 /** A data pod answers a PING at once, so one that is silent for this long has stopped. */
 const DATA_POD_SILENT_MS = 1_000;
 
-const CALL_MS = 30_000;
-const EMIT_MS = 2_000;
+const CALL_TIMEOUT_MS = 30_000;
+const EMIT_TIMEOUT_MS = 2_000;
 /** Each batch of chunks wakes a data pod and a gateway, which costs more than its chunks do. */
 const EMIT_INTERVAL_MS = 15;
-const PAUSE = { baseMs: 50, maxMs: 500 };
+const RETRY_BACKOFF = { baseMs: 50, maxMs: 500 };
 /**
  * Requests time out this long before the call's deadline, so that their error still reaches the
  * caller.
  */
-const ANSWER_MS = 100;
+const DEADLINE_MARGIN_MS = 100;
 /** The entry that is read to find out whether a class accepts an id; it need not exist. */
 const PROBED_ENTRY = "$probe";
 const NO_SUCH_VERSION = BigInt(Number.MAX_SAFE_INTEGER);
-const NEWEST = { [CONSISTENCY_HEADER]: "Strong" };
+const STRONG_READ = { [CONSISTENCY_HEADER]: "Strong" };
 
-interface Sending {
+interface NestedCallOptions {
   readonly key: string | undefined;
   readonly aliases: KeyAliases | undefined;
   readonly signal: AbortSignal | undefined;
@@ -124,8 +124,8 @@ export interface GridWorldOptions {
 export class GridWorld implements HostWorld {
   readonly namespace: string;
   readonly #options: GridWorldOptions;
-  readonly #own: ObjectClient;
-  readonly #others: ObjectClient;
+  readonly #dataClient: ObjectClient;
+  readonly #gatewayClient: ObjectClient;
   readonly #functions: GrpcClient<typeof OprcFunction>;
   readonly #steps: GrpcClient<typeof Steps>;
   readonly #erasure: GrpcClient<typeof Erasure>;
@@ -140,37 +140,44 @@ export class GridWorld implements HostWorld {
     this.namespace = options.namespace ?? "default";
     this.#options = options;
     const dataPods = { address: dataService, silentMs: DATA_POD_SILENT_MS };
-    this.#own = new ObjectClient(dataPods);
-    this.#others = new ObjectClient({ address: gateway, headers });
+    this.#dataClient = new ObjectClient(dataPods);
+    this.#gatewayClient = new ObjectClient({ address: gateway, headers });
     this.#functions = createGrpcClient(OprcFunction, { address: gateway });
     this.#steps = createGrpcClient(Steps, dataPods);
     this.#erasure = createGrpcClient(Erasure, dataPods);
     this.#files = new GridFiles(dataPods);
     this.#probe = new TargetProbe(this.#functions, (ref, call) =>
-      this.#of(ref).getValue(scope(ref), PROBED_ENTRY, call),
+      this.#clientOf(ref).getValue(addressOf(ref), PROBED_ENTRY, call),
     );
   }
 
   read(ref: ObjectRef, options: ReadOptions = {}): Promise<ObjectState | undefined> {
     const { newest = false, withoutRows = false } = options;
-    const headers = newest ? NEWEST : {};
-    return withRetries(() => this.#of(ref).get(scope(ref), { ...inTime(), headers, withoutRows }));
+    const headers = newest ? STRONG_READ : {};
+    return withRetries(() =>
+      this.#clientOf(ref).get(addressOf(ref), { ...deadline(), headers, withoutRows }),
+    );
   }
 
   readEntry(ref: ObjectRef, key: string, options?: ReadOptions): Promise<EntryState> {
-    const headers = options?.newest === true ? NEWEST : {};
-    return withRetries(() => this.#of(ref).getValue(scope(ref), key, { ...inTime(), headers }));
+    const headers = options?.newest === true ? STRONG_READ : {};
+    return withRetries(() =>
+      this.#clientOf(ref).getValue(addressOf(ref), key, { ...deadline(), headers }),
+    );
   }
 
   listEntries(ref: ObjectRef, range: EntryRange): Promise<EntryPage> {
     return withRetries(() =>
-      this.#of(ref).listEntries(scope(ref), range, { ...inTime(), headers: NEWEST }),
+      this.#clientOf(ref).listEntries(addressOf(ref), range, {
+        ...deadline(),
+        headers: STRONG_READ,
+      }),
     );
   }
 
   async find(request: PageRequest): Promise<FoundPage> {
-    const client = this.#of({ cls: request.class });
-    return await withRetries(() => client.find(request, inTime())).catch((cause: unknown) => {
+    const client = this.#clientOf({ cls: request.class });
+    return await withRetries(() => client.find(request, deadline())).catch((cause: unknown) => {
       const failure = cause instanceof ObjectError ? cause.cause : undefined;
       const isCursor = failure instanceof GrpcFailure && failure.code === "INVALID_CURSOR";
       throw isCursor ? new OaaSError(failure.message) : cause;
@@ -178,9 +185,9 @@ export class GridWorld implements HostWorld {
   }
 
   async listSteps(ref: ObjectRef, callId: string): Promise<ReadonlyMap<string, Uint8Array>> {
-    const request = create(ListStepsRequestSchema, callScope(ref, callId));
+    const request = create(ListStepsRequestSchema, callAddressOf(ref, callId));
     const { steps } = await withRetries(() =>
-      this.#steps.listSteps(request, ownOptions()).catch(throwAsObjectError),
+      this.#steps.listSteps(request, dataServiceOptions()).catch(throwAsObjectError),
     );
     return new Map(steps.map(({ name, result }) => [name, result]));
   }
@@ -195,19 +202,19 @@ export class GridWorld implements HostWorld {
     earlier?: StoredRecord,
   ): Promise<{ readonly isCancelled: boolean }> {
     const fields = { step: { name, result }, earlier, ...(send && { send: queued(send) }) };
-    const request = create(RecordStepRequestSchema, { ...callScope(ref, callId), ...fields });
+    const request = create(RecordStepRequestSchema, { ...callAddressOf(ref, callId), ...fields });
     // A send needs the principal in the headers of its own request.
     if (request.secret !== "" && send === undefined) {
       signal?.throwIfAborted();
       // The steps of other workflows wait behind a batch, so it must not last a whole attempt.
-      const options = { headers: handedOn(), timeoutMs: CALL_MS };
+      const options = { headers: handedOn(), timeoutMs: CALL_TIMEOUT_MS };
       const post = { request, bytes: name.length + result.length + (earlier?.result.length ?? 0) };
       const record = (one: RecordStepRequest) => this.#steps.recordStep(one, options);
       if (await this.#records.post({ ...post, send: record })) return { isCancelled: false };
     }
     const { cancelled } = await withRetries(() => {
       signal?.throwIfAborted();
-      return this.#steps.recordStep(request, ownOptions()).catch(throwAsObjectError);
+      return this.#steps.recordStep(request, dataServiceOptions()).catch(throwAsObjectError);
     });
     return { isCancelled: cancelled };
   }
@@ -219,24 +226,25 @@ export class GridWorld implements HostWorld {
     { run, batch, items }: ChunkBatch,
     fnId: string,
   ): Promise<void> {
-    const fields = { ...callScope(ref, callId), fnId, run, batch, items: [...items] };
+    const fields = { ...callAddressOf(ref, callId), fnId, run, batch, items: [...items] };
     const request = create(EmitRequestSchema, fields);
-    const options = { headers: handedOn(), timeoutMs: EMIT_MS };
+    const options = { headers: handedOn(), timeoutMs: EMIT_TIMEOUT_MS };
     const send = (one: EmitRequest): Promise<EmitResponse> => this.#steps.emit(one, options);
     const bytes = items.reduce((sum, one) => sum + itemBytes(one), 0);
     // A call that is not a workflow is identified by a header, which a batch has only once.
     if (request.secret !== "" && (await this.#emits.post({ request, bytes, send }))) return;
-    await withRetries(() => send(request).catch(throwAsObjectError), EMIT_MS);
+    await withRetries(() => send(request).catch(throwAsObjectError), EMIT_TIMEOUT_MS);
   }
 
   async awaitCancel(ref: ObjectRef, callId: string, signal: AbortSignal): Promise<void> {
     const request = create(ListStepsRequestSchema, {
-      ...callScope(ref, callId),
+      ...callAddressOf(ref, callId),
       awaitCancel: true,
     });
-    const options = { headers: handedOn(), timeoutMs: CANCEL_POLL_MS + CALL_MS, signal };
+    const options = { headers: handedOn(), timeoutMs: CANCEL_POLL_MS + CALL_TIMEOUT_MS, signal };
     const poll = () => this.#steps.listSteps(request, options).catch(throwAsObjectError);
-    while (!(await withRetries(poll)).cancelled) await delay(PAUSE.maxMs, undefined, { signal });
+    while (!(await withRetries(poll)).cancelled)
+      await delay(RETRY_BACKOFF.maxMs, undefined, { signal });
   }
 
   async awaitNews(
@@ -245,8 +253,8 @@ export class GridWorld implements HostWorld {
     { waiting, signal }: NewsPoll,
   ): Promise<PolledNews> {
     const awaitNews = JSON.stringify(waiting);
-    const request = create(ListStepsRequestSchema, { ...callScope(ref, callId), awaitNews });
-    const options = { headers: handedOn(), timeoutMs: CANCEL_POLL_MS + CALL_MS, signal };
+    const request = create(ListStepsRequestSchema, { ...callAddressOf(ref, callId), awaitNews });
+    const options = { headers: handedOn(), timeoutMs: CANCEL_POLL_MS + CALL_TIMEOUT_MS, signal };
     const { steps, nowMs, notices, cancelled } = await withRetries(() => {
       signal.throwIfAborted();
       return this.#steps.listSteps(request, options).catch(throwAsObjectError);
@@ -256,16 +264,16 @@ export class GridWorld implements HostWorld {
 
   async reportOpen(ref: ObjectRef, callId: string, open: readonly OpenStep[]): Promise<void> {
     const progress = JSON.stringify({ open });
-    const request = create(ListStepsRequestSchema, { ...callScope(ref, callId), progress });
-    await this.#steps.listSteps(request, ownOptions());
+    const request = create(ListStepsRequestSchema, { ...callAddressOf(ref, callId), progress });
+    await this.#steps.listSteps(request, dataServiceOptions());
   }
 
   signUpload(ref: ObjectRef, key: string, wish: UploadWish): Promise<Upload> {
-    return withRetries(() => this.#files.signUpload(ref, key, wish, ownOptions()));
+    return withRetries(() => this.#files.signUpload(ref, key, wish, dataServiceOptions()));
   }
 
   signDownload(ref: ObjectRef, key: string, name: string): Promise<string | undefined> {
-    return withRetries(() => this.#files.signDownload(ref, key, name, ownOptions()));
+    return withRetries(() => this.#files.signDownload(ref, key, name, dataServiceOptions()));
   }
 
   /**
@@ -274,7 +282,11 @@ export class GridWorld implements HostWorld {
    */
   async awaitSync(ref: ObjectRef): Promise<void> {
     try {
-      await this.#own.batchSet(scope(ref), { expectedVersion: NO_SUCH_VERSION }, inTime());
+      await this.#dataClient.batchSet(
+        addressOf(ref),
+        { expectedVersion: NO_SUCH_VERSION },
+        deadline(),
+      );
     } catch (thrown: unknown) {
       const failure = thrown instanceof ObjectError ? thrown.cause : undefined;
       if (!(failure instanceof GrpcFailure) || failure.code !== "VERSION_MISMATCH") throw thrown;
@@ -283,19 +295,19 @@ export class GridWorld implements HostWorld {
 
   async write(ref: ObjectRef, batch: Batch): Promise<void> {
     await requestHold();
-    await this.#of(ref).batchSet(scope(ref), batch, inTime());
+    await this.#clientOf(ref).batchSet(addressOf(ref), batch, deadline());
   }
 
   async delete(ref: ObjectRef, expectedVersion?: bigint): Promise<void> {
     const expected = expectedVersion === undefined ? {} : { expectedVersion };
     await requestHold();
-    await this.#of(ref).delete(scope(ref), { ...inTime(), ...expected });
+    await this.#clientOf(ref).delete(addressOf(ref), { ...deadline(), ...expected });
   }
 
   async erase({ cls: clsId, partition: partitionId, id: objectId }: ObjectRef): Promise<void> {
     await requestHold();
     const request = { clsId, partitionId, objectId };
-    await this.#erasure.erase(request, ownOptions()).catch(throwAsObjectError);
+    await this.#erasure.erase(request, dataServiceOptions()).catch(throwAsObjectError);
   }
 
   async invoke(
@@ -309,7 +321,7 @@ export class GridWorld implements HostWorld {
   ): Promise<unknown> {
     const response = await this.#call(ref, method, payload, { key, aliases, signal, onAnswer });
     try {
-      return answerOf(response);
+      return decodeResponse(response);
     } catch (cause: unknown) {
       if (response.status !== ResponseStatus.OKAY) throw cause;
       // The target has committed, so the method must not catch this.
@@ -376,55 +388,55 @@ export class GridWorld implements HostWorld {
     ref: ObjectRef,
     method: string,
     payload: unknown,
-    { key = randomUUID(), aliases = {}, signal, headers: more = {}, onAnswer }: Sending,
+    { key = randomUUID(), aliases = {}, signal, headers: extra = {}, onAnswer }: NestedCallOptions,
   ): Promise<InvocationResponse> {
     const argument = encodeArgument(payload, method, (message) => this.warn(message, ref));
-    const isOutside = packageOf(ref.cls) !== packageOf(this.#options.class);
+    const isOtherPackage = packageOf(ref.cls) !== packageOf(this.#options.class);
     const request = create(ObjectInvocationRequestSchema, {
       clsId: ref.cls,
       partitionId: ref.partition,
       objectId: ref.id,
       fnId: method,
       payload: argument.payload,
-      options: { ...argument.options, ...(isOutside && renderKeyOptions(aliases)) },
+      options: { ...argument.options, ...(isOtherPackage && renderKeyOptions(aliases)) },
     });
-    const plain = { ...handedOn(), ...this.#options.headers, ...more };
+    const unkeyedHeaders = { ...handedOn(), ...this.#options.headers, ...extra };
     let headers: Readonly<Record<string, string>> = {
-      ...plain,
+      ...unkeyedHeaders,
       [IDEMPOTENCY_HEADER]: key,
       [NOTICES_HEADER]: "1",
       ...renderKeyAliases(aliases),
     };
     await requestHold();
-    const { callMs = Math.max(CALL_MS, timeLeftMs() ?? 0) } = this.#options;
-    const endMs = performance.now() + callMs;
-    const aborting = signal === undefined ? {} : { signal };
+    const { callMs = Math.max(CALL_TIMEOUT_MS, timeLeftMs() ?? 0) } = this.#options;
+    const deadlineMs = performance.now() + callMs;
+    const signalOption = signal === undefined ? {} : { signal };
     let mayHaveRun = false;
     for (let attempt = 0; ; attempt += 1) {
       signal?.throwIfAborted();
-      const timeoutMs = Math.max(1, endMs - performance.now());
+      const timeoutMs = Math.max(1, deadlineMs - performance.now());
       try {
         const answer = await this.#functions.invokeObj(request, {
           headers,
           timeoutMs,
-          ...aborting,
+          ...signalOption,
         });
-        const kind = headers === plain ? "unkeyed" : "kept";
+        const kind = headers === unkeyedHeaders ? "unkeyed" : "kept";
         onAnswer?.(READONLY_HEADER in answer.headers ? "readonly" : kind);
         return answer;
       } catch (cause: unknown) {
-        if (!(cause instanceof GrpcFailure) || headers === plain) throw cause;
-        if (cause.code === "UNSUPPORTED" && SEAL_HEADER in more) throw cause;
+        if (!(cause instanceof GrpcFailure) || headers === unkeyedHeaders) throw cause;
+        if (cause.code === "UNSUPPORTED" && SEAL_HEADER in extra) throw cause;
         if (cause.code === "UNSUPPORTED") {
           // The target's class accepts no idempotency keys and has run nothing. Send the call once
           // more, without a key and without further retries.
-          headers = plain;
+          headers = unkeyedHeaders;
           continue;
         }
-        if (isHeldBack(cause) && !(SEAL_HEADER in more)) throw cause;
+        if (isHeldBack(cause) && !(SEAL_HEADER in extra)) throw cause;
         if (cause.details.crash !== undefined) noteDelay(signal);
         const { runningInvocation, announcesEnd } = cause.details;
-        const due = runningInvocation === undefined ? undefined : reportStored(announcesEnd);
+        const endNotice = runningInvocation === undefined ? undefined : reportStored(announcesEnd);
         const outcome = outcomeOf(cause);
         if (isOfErasure(cause)) throw cause;
         // A released member refuses the retry of a call whose argument has another order.
@@ -433,11 +445,11 @@ export class GridWorld implements HostWorld {
           const text = `${method} on ${ref} may have run before it was refused: ${cause.message}`;
           throw new GrpcFailure(GrpcCode.unknown, "OUTCOME_UNKNOWN", text, { cause });
         }
-        const isRepeated = outcome === "passing" || outcome === "overloaded";
-        const pauseMs = backoffMs(PAUSE, attempt);
-        if (!isRepeated || (!due && performance.now() + pauseMs > endMs)) throw cause;
+        const isRetriable = outcome === "passing" || outcome === "overloaded";
+        const delayMs = backoffMs(RETRY_BACKOFF, attempt);
+        if (!isRetriable || (!endNotice && performance.now() + delayMs > deadlineMs)) throw cause;
         mayHaveRun ||= outcome === "passing" && !isNotDone(cause.code);
-        await (due ?? delay(pauseMs));
+        await (endNotice ?? delay(delayMs));
       }
     }
   }
@@ -452,16 +464,16 @@ export class GridWorld implements HostWorld {
 
   /** Ends the connections. */
   close(): void {
-    this.#own.close();
-    this.#others.close();
+    this.#dataClient.close();
+    this.#gatewayClient.close();
     this.#functions.close();
     this.#steps.close();
     this.#erasure.close();
     this.#files.close();
   }
 
-  #of(ref: Pick<ObjectRef, "cls">): ObjectClient {
-    return ref.cls === this.#options.class ? this.#own : this.#others;
+  #clientOf(ref: Pick<ObjectRef, "cls">): ObjectClient {
+    return ref.cls === this.#options.class ? this.#dataClient : this.#gatewayClient;
   }
 }
 
@@ -470,45 +482,46 @@ export class GridWorld implements HostWorld {
  */
 async function withRetries<T>(call: () => Promise<T>, limitMs = Infinity): Promise<T> {
   await requestHold();
-  const endMs = performance.now() + Math.min(timeLeftMs() ?? CALL_MS, limitMs) - ANSWER_MS;
+  const deadlineMs =
+    performance.now() + Math.min(timeLeftMs() ?? CALL_TIMEOUT_MS, limitMs) - DEADLINE_MARGIN_MS;
   for (let attempt = 0; ; attempt += 1) {
     try {
       return await call();
     } catch (cause: unknown) {
-      const isPassing = cause instanceof ObjectError && cause.retry.kind !== "never";
-      const pauseMs = backoffMs(PAUSE, attempt);
-      if (!isPassing || performance.now() + pauseMs > endMs) throw cause;
-      await delay(pauseMs);
+      const isTransient = cause instanceof ObjectError && cause.retry.kind !== "never";
+      const delayMs = backoffMs(RETRY_BACKOFF, attempt);
+      if (!isTransient || performance.now() + delayMs > deadlineMs) throw cause;
+      await delay(delayMs);
     }
   }
 }
 
-function ownOptions(): ClientCallOptions {
-  return { headers: handedOn(), timeoutMs: inTime().timeoutMs ?? CALL_MS };
+function dataServiceOptions(): ClientCallOptions {
+  return { headers: handedOn(), timeoutMs: deadline().timeoutMs ?? CALL_TIMEOUT_MS };
 }
 
-function callScope(ref: ObjectRef, invocationId: string) {
+function callAddressOf(ref: ObjectRef, invocationId: string) {
   const { cls: clsId, partition: partitionId, id: objectId } = ref;
   return { clsId, partitionId, objectId, invocationId, secret: attemptSecret() };
 }
 
 /** Calls of the data service may take as long as the method has time. */
-function inTime(): CallOptions {
+function deadline(): CallOptions {
   const leftMs = timeLeftMs();
-  return leftMs === undefined ? {} : { timeoutMs: Math.max(1, leftMs - ANSWER_MS) };
+  return leftMs === undefined ? {} : { timeoutMs: Math.max(1, leftMs - DEADLINE_MARGIN_MS) };
 }
 
-function scope(ref: ObjectRef): { class: string; partition: number; object: string } {
+function addressOf(ref: ObjectRef): { class: string; partition: number; object: string } {
   return { class: ref.cls, partition: ref.partition, object: ref.id };
 }
 
-function answerOf(response: InvocationResponse): unknown {
+function decodeResponse(response: InvocationResponse): unknown {
   const text = Buffer.from(response.payload ?? new Uint8Array(0)).toString();
   if (response.status === ResponseStatus.OKAY) return decodePayload(text, response.headers);
   if (response.status === ResponseStatus.APP_ERROR)
     throw errorOfAnswer(true, text, response.headers);
   const isJson = response.headers["content-type"] === "application/json";
-  const message = (isJson ? errorIn(text) : undefined) ?? text;
+  const message = (isJson ? errorSummaryOf(text) : undefined) ?? text;
   throw errorOfAnswer(
     false,
     message === "" ? "the called method failed" : message,
@@ -517,7 +530,7 @@ function answerOf(response: InvocationResponse): unknown {
 }
 
 /** The summary in the answer to an argument that violates its schema. */
-function errorIn(text: string): string | undefined {
+function errorSummaryOf(text: string): string | undefined {
   try {
     const body: unknown = JSON.parse(text);
     return isPlainObject(body) && typeof body["error"] === "string" ? body["error"] : undefined;

@@ -21,7 +21,7 @@ export interface HostedClass {
   readonly world: HostWorld;
   readonly commit: Commit;
   /** The large fields and the mismatches of the class that have already been logged. */
-  readonly told: Set<string>;
+  readonly loggedWarnings: Set<string>;
   readonly reruns: Reruns;
 }
 

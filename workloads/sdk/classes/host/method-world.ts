@@ -11,7 +11,7 @@ import { QueryLog } from "./query-log.ts";
 import type { World } from "../api/world.ts";
 
 /** The object on which a method runs. */
-export interface Own {
+export interface OwnObject {
   /**
    * The stored state, whose version a deletion at the end expects. Unset if the method has deleted
    * the object already.
@@ -23,9 +23,9 @@ export interface Own {
 }
 
 /** The world of one run of a method. `own` is undefined for a stateless method. */
-export function methodWorld(what: MethodCall, attempt: Attempt, own: Own | undefined): World {
+export function methodWorld(ctx: MethodCall, attempt: Attempt, own: OwnObject | undefined): World {
   const { run } = attempt;
-  const { world } = what;
+  const { world } = ctx;
   const asCaller = <T>(request: Promise<T>): Promise<T> => {
     run.dependsOnCaller = true;
     return request;
@@ -36,21 +36,21 @@ export function methodWorld(what: MethodCall, attempt: Attempt, own: Own | undef
     readEntry: (ref, key) => read(() => world.readEntry(ref, key)),
     find: (request) => {
       attempt.checkInsideStep("query");
-      if (WATCH_OPTION in what.call.options) (run.queries ??= new QueryLog()).add(request);
+      if (WATCH_OPTION in ctx.call.options) (run.queries ??= new QueryLog()).add(request);
       // A method queries its own package with the rights of its class, for every caller.
       return attempt.read(() => world.find(request));
     },
     remember: (ref, query, request) => attempt.remember(ref, query, request),
     write: (ref, batch) => {
-      if (own !== undefined && mayBeSame(ref, what.ref)) own.isWritten = true;
+      if (own !== undefined && mayBeSame(ref, ctx.ref)) own.isWritten = true;
       return asCaller(attempt.write(`the write to ${ref}`, () => world.write(ref, batch)));
     },
-    delete: (ref) => asCaller(deleteFrom(what, attempt, own, ref)),
+    delete: (ref) => asCaller(deleteFrom(ctx, attempt, own, ref)),
     invoke: (ref, name, payload) => {
       const called = asCaller(attempt.invoke(ref, name, payload));
       // The nested calls of a watch count as waits, so a stall is retried. That is safe only for a
       // watch, which repeats them with every run anyway.
-      return WATCH_OPTION in what.call.options ? run.waits.track(called) : called;
+      return WATCH_OPTION in ctx.call.options ? run.waits.track(called) : called;
     },
     send: (ref, name, payload, how) => asCaller(attempt.send(ref, name, payload, how?.key)),
     signUpload: (ref, key, wish) => read(() => world.signUpload(ref, key, wish)),
@@ -61,10 +61,10 @@ export function methodWorld(what: MethodCall, attempt: Attempt, own: Own | undef
     },
     warn: (message, ref) => world.warn(message, ref),
   };
-  if (what.isCondition !== true) return open;
+  if (ctx.isCondition !== true) return open;
   // A change of another object would not wake the workflow.
   const refuse = (ref: ObjectRef | string): never => {
-    const text = `${what.name} is the condition of a workflow, and cannot use ${ref}`;
+    const text = `${ctx.name} is the condition of a workflow, and cannot use ${ref}`;
     const error = new Error(`${text}: let that object send its news to this one`);
     run.abandon(error);
     throw error;
@@ -84,12 +84,12 @@ export function methodWorld(what: MethodCall, attempt: Attempt, own: Own | undef
  * Deletes an object. The deletion of the method's own object is deferred until the method returns.
  */
 async function deleteFrom(
-  what: MethodCall,
+  ctx: MethodCall,
   attempt: Attempt,
-  own: Own | undefined,
+  own: OwnObject | undefined,
   doomed: ObjectRef,
 ): Promise<void> {
-  const { world, ref, options } = what;
+  const { world, ref, options } = ctx;
   const canDestroy = own !== undefined && options.readonly !== true && !own.later.isClosed;
   if (canDestroy && doomed.equals(ref)) {
     own.later.destroy();

@@ -52,7 +52,7 @@ export class Run {
   hasEnded = false;
   /** The method's open reads and, in a watch, its open nested calls. */
   readonly waits = new Waits();
-  readonly #what: MethodCall;
+  readonly #ctx: MethodCall;
   #abandonment: Abandonment | undefined;
   /** Made on first use, because most methods make no request. */
   #controller: AbortController | undefined;
@@ -66,20 +66,20 @@ export class Run {
   #stopTimer: (() => void) | undefined;
   #waiter: { readonly isDraining: boolean; readonly reject: (error: Error) => void } | undefined;
 
-  constructor(what: MethodCall) {
-    this.#what = what;
-    what.call.timeLimit = this;
+  constructor(ctx: MethodCall) {
+    this.#ctx = ctx;
+    ctx.call.timeLimit = this;
   }
 
   /** The method's timeout, unless only the deadline of its call limits it. */
   get ownMs(): number | undefined {
-    const { options, call } = this.#what;
+    const { options, call } = this.#ctx;
     return timeoutOf(options) ?? call.terms?.methodMs;
   }
 
   /** When the run times out, on the clock of performance.now(). */
   get dueAtMs(): number {
-    const { endMs, call } = this.#what;
+    const { endMs, call } = this.#ctx;
     return this.#pauses > 0 ? endMs : Math.min(this.#dueMs + heldUpMsOf(call), endMs);
   }
 
@@ -125,7 +125,7 @@ export class Run {
 
   /** Runs the author's code with a new time limit. Rejects when the run is abandoned. */
   within(code: () => unknown): unknown {
-    const { call, endMs } = this.#what;
+    const { call, endMs } = this.#ctx;
     const startMs = performance.now();
     const ownMs = this.ownMs ?? Number.POSITIVE_INFINITY;
     this.#limitMs = Math.ceil(Math.min(ownMs, endMs - startMs));
@@ -143,12 +143,12 @@ export class Run {
 
   /** Stops the method's timer until the returned function is called. The call's deadline stays. */
   pause(): () => void {
-    if (this.#pauses === 0) this.#pausedAtMs = ownNowMs(this.#what.call);
+    if (this.#pauses === 0) this.#pausedAtMs = ownNowMs(this.#ctx.call);
     this.#pauses += 1;
     this.#arm();
     return () => {
       this.#pauses -= 1;
-      if (this.#pauses === 0) this.#dueMs += ownNowMs(this.#what.call) - this.#pausedAtMs;
+      if (this.#pauses === 0) this.#dueMs += ownNowMs(this.#ctx.call) - this.#pausedAtMs;
       this.#arm();
     };
   }
@@ -179,7 +179,7 @@ export class Run {
 
   /** The retryable error of a call whose deadline has come because other calls held it up. */
   #heldUp(): Error | undefined {
-    const { name, call, endMs } = this.#what;
+    const { name, call, endMs } = this.#ctx;
     const lostMs = heldUpMsOf(call) + (call.waitedMs ?? 0);
     if (this.dueAtMs < endMs || lostMs < call.remainingMs * HELD_UP_SHARE) return undefined;
     const text = `${name} has run out of time while another call blocked its process`;
@@ -191,7 +191,7 @@ export class Run {
    * request.
    */
   #timeout(): Error {
-    const { name, options, call } = this.#what;
+    const { name, options, call } = this.#ctx;
     const text =
       this.#pauses > 0
         ? `${name} and its steps took longer than ${Math.ceil(call.remainingMs)} ms`

@@ -70,15 +70,15 @@ export function newestKeyOf({ key, aliases }: CallKeys): string {
 
 /** Returns a function that gives each nested call of an ordinary run its keys. */
 export function keysOf(
-  what: MethodCall,
+  ctx: MethodCall,
 ): (target: ObjectRef, method: string, json: string) => CallKeys {
-  const id = what.call.id ?? heldId();
+  const id = ctx.call.id ?? heldId();
   if (id === undefined) return () => ({ key: randomUUID() });
   const count = counter();
-  const { terms } = what.call;
-  const { formerId = terms?.rawId ?? what.call.id } = what.call;
-  const identity = identityOf(what);
-  const source = sourceOf(what);
+  const { terms } = ctx.call;
+  const { formerId = terms?.rawId ?? ctx.call.id } = ctx.call;
+  const identity = identityOf(ctx);
+  const source = sourceOf(ctx);
   return (target, method, json) => {
     const tail = `${count("")}.${shortDigest(`${target} ${method} ${json}`)}`;
     const first = formerId && unscopedKey(formerId, tail);

@@ -69,7 +69,7 @@ interface Refusal {
 
 /** The nested calls of one run. Its methods throw {@link Halt} where the run is abandoned. */
 export class NestedCalls {
-  readonly #what: MethodCall;
+  readonly #ctx: MethodCall;
   readonly #run: Run;
   /** The effects of this run and of earlier ones. `resume` replaces it before the method starts. */
   #log: RunLog;
@@ -86,12 +86,12 @@ export class NestedCalls {
   /** The notes of an ordinary call; undefined if its member keeps none. */
   readonly notes: Notes | undefined;
 
-  constructor(what: MethodCall, run: Run, noted: ReadonlyMap<string, Uint8Array> = new Map()) {
-    this.notes = what.call.terms?.notes && new Notes(what, run, noted);
-    this.#what = what;
+  constructor(ctx: MethodCall, run: Run, noted: ReadonlyMap<string, Uint8Array> = new Map()) {
+    this.notes = ctx.call.terms?.notes && new Notes(ctx, run, noted);
+    this.#ctx = ctx;
     this.#run = run;
-    const identity = what.reruns.isEmpty ? undefined : identityOf(what);
-    this.#log = new RunLog(identity === undefined ? undefined : what.reruns.find(identity));
+    const identity = ctx.reruns.isEmpty ? undefined : identityOf(ctx);
+    this.#log = new RunLog(identity === undefined ? undefined : ctx.reruns.find(identity));
   }
 
   /** Whether an earlier run has made calls that this one has yet to repeat. */
@@ -111,7 +111,7 @@ export class NestedCalls {
 
   /** Copies the argument of a nested call. Throws if the argument cannot be sent. */
   calleeOf(target: ObjectRef, method: string, argument: unknown): Callee {
-    const warn = (message: string): void => this.#what.world.warn(message, target);
+    const warn = (message: string): void => this.#ctx.world.warn(message, target);
     const { payload, options } = encodeArgument(argument, method, warn);
     const json = payload.toString();
     return { target, method, json, payload: decodePayload(json, options) };
@@ -119,7 +119,7 @@ export class NestedCalls {
 
   /** The keys of the next call of an ordinary method. */
   nextKeys({ target, method, json }: Callee): CallKeys {
-    return (this.#keys ??= keysOf(this.#what))(target, method, json);
+    return (this.#keys ??= keysOf(this.#ctx))(target, method, json);
   }
 
   /** The name of an ordinary method's call, which a run under format 2 may have chosen. */
@@ -216,8 +216,8 @@ export class NestedCalls {
    * completed, for the warning.
    */
   giveWay(step: string | undefined): GrpcFailure {
-    const { world, ref, name, reruns, call } = this.#what;
-    const identity = call.durable === undefined ? identityOf(this.#what) : undefined;
+    const { world, ref, name, reruns, call } = this.#ctx;
+    const identity = call.durable === undefined ? identityOf(this.#ctx) : undefined;
     const earlier = this.summary;
     const [title] = earlier.made.values();
     if (title !== undefined && identity !== undefined) reruns.keep(identity, earlier);
@@ -238,7 +238,7 @@ export class NestedCalls {
       throw noted;
     }
     try {
-      const result = await this.#what.world.invoke(
+      const result = await this.#ctx.world.invoke(
         target,
         method,
         payload,
@@ -285,9 +285,9 @@ export class NestedCalls {
    */
   #demandRepetition(open?: NestedCall): void {
     if (open !== undefined) this.#made(open);
-    const identity = this.#what.call.durable === undefined ? identityOf(this.#what) : undefined;
+    const identity = this.#ctx.call.durable === undefined ? identityOf(this.#ctx) : undefined;
     const { summary } = this;
-    if (identity !== undefined && summary.made.size > 0) this.#what.reruns.keep(identity, summary);
+    if (identity !== undefined && summary.made.size > 0) this.#ctx.reruns.keep(identity, summary);
   }
 
   async #withdrawOne({
@@ -298,7 +298,7 @@ export class NestedCalls {
     aliases,
     onSealed,
   }: NestedCall): Promise<void> {
-    const { world, ref } = this.#what;
+    const { world, ref } = this.#ctx;
     const { reason, message } = WITHDRAWAL;
     try {
       const sealed = await world.seal(
@@ -349,7 +349,7 @@ export class NestedCalls {
     const sealed =
       seal === undefined
         ? "unsupported"
-        : await this.#what.world
+        : await this.#ctx.world
             .seal(target, method, payload, key, seal, run.signal, call.aliases)
             .catch((cause: unknown) => Promise.reject(run.abandon(cause)));
     if (sealed === "taken") this.#made(call);
@@ -369,7 +369,7 @@ export class NestedCalls {
     const { missing } = this.#log;
     if (missing === undefined) return;
     this.#forget();
-    const text = `${this.#what.name} ran again after a cycle or crash, and did not repeat its call`;
+    const text = `${this.#ctx.name} ran again after a cycle or crash, and did not repeat its call`;
     const fix = "give the call the same argument in every run, or use send";
     throw this.#run.abandon(
       new Error(`${text} of ${missing}, which has taken effect: ${fix}`),
@@ -378,7 +378,7 @@ export class NestedCalls {
   }
 
   #forget(): void {
-    const identity = this.#what.reruns.isEmpty ? undefined : identityOf(this.#what);
-    if (identity !== undefined) this.#what.reruns.forget(identity);
+    const identity = this.#ctx.reruns.isEmpty ? undefined : identityOf(this.#ctx);
+    if (identity !== undefined) this.#ctx.reruns.forget(identity);
   }
 }

@@ -24,7 +24,7 @@ export interface Scope {
   readonly name: string;
   /** The name of the top-level step that contains this one, or its own name at the top level. */
   readonly root: string;
-  readonly around: Scope | undefined;
+  readonly parent: Scope | undefined;
   /** The steps and nested calls that were started inside this step, at any depth. */
   readonly inner: string[];
   /** Only in a fresh step: its readonly results, which are stored only if an effect follows. */
@@ -59,7 +59,7 @@ export function stepDueAtMs(): number {
 
 /** The running functions of one attempt. */
 export class Bodies {
-  readonly #what: MethodCall;
+  readonly #ctx: MethodCall;
   readonly #run: Run;
   readonly #callId: string;
   readonly #onCancel: () => void;
@@ -67,9 +67,9 @@ export class Bodies {
   /** Ends the poll for a cancellation. Set by `watchCancel`. */
   #stopPolling: (() => void) | undefined;
 
-  constructor(what: MethodCall, run: Run, callId: string, onCancel: () => void) {
+  constructor(ctx: MethodCall, run: Run, callId: string, onCancel: () => void) {
     this.#onCancel = onCancel;
-    this.#what = what;
+    this.#ctx = ctx;
     this.#run = run;
     this.#callId = callId;
   }
@@ -130,7 +130,7 @@ export class Bodies {
       },
     };
     const halt = (): void => scope.stop?.(new Halt("the attempt has ended"));
-    const { call } = this.#what;
+    const { call } = this.#ctx;
     const ownDueMs = ownNowMs(call) + timeout;
     const dueAtMs = (): number => ownDueMs + heldUpMsOf(call);
     const expire = (): void => {
@@ -165,12 +165,12 @@ export class Bodies {
   }
 
   #defaultTimeoutMs(): number {
-    const { options, call } = this.#what;
+    const { options, call } = this.#ctx;
     return Math.max(STEP_TIMEOUT_MS, timeoutOf(options) ?? call.terms?.methodMs ?? 0);
   }
 
   #poll(): () => void {
-    const { world, ref, call } = this.#what;
+    const { world, ref, call } = this.#ctx;
     const ended = new AbortController();
     const poll = async (): Promise<void> => {
       // An older member would answer every poll at once.

@@ -19,29 +19,29 @@ const EMPTY = { kind: "started", note: "", json: "null" } as const;
 
 /** The nested calls of one attempt. */
 export class CallRecords {
-  readonly #what: MethodCall;
+  readonly #ctx: MethodCall;
   readonly #journal: Journal;
   /** The methods of other classes that are readonly. A deploy can change that between attempts. */
   readonly #readonly = new Set<string>();
   readonly #questions = new Map<string, Promise<boolean>>();
   readonly #answers = new WeakMap<Callee, AnswerKind>();
 
-  constructor(what: MethodCall, journal: Journal) {
-    this.#what = what;
+  constructor(ctx: MethodCall, journal: Journal) {
+    this.#ctx = ctx;
     this.#journal = journal;
   }
 
   /** Whether a call is known to be readonly. */
   isReadonly(call: Callee | undefined): boolean {
     if (call === undefined) return false;
-    const { ref, methods } = this.#what;
+    const { ref, methods } = this.#ctx;
     if (call.target.cls !== ref.cls) return this.#readonly.has(methodOf(call));
     return methods.get(call.method)?.readonly === true;
   }
 
   /** Like `isReadonly`, but asks the world once about a method of another class. */
   async askReadonly(call: Callee): Promise<boolean> {
-    const { world, ref } = this.#what;
+    const { world, ref } = this.#ctx;
     const { target, method } = call;
     if (target.cls !== ref.cls && !this.isReadonly(call) && world.isReadonly !== undefined) {
       const question = this.#questions.get(methodOf(call)) ?? world.isReadonly(target, method);
@@ -57,8 +57,8 @@ export class CallRecords {
   }
 
   /** Stages the readonly results of these fresh steps, because an effect may depend on them. */
-  keepReads(around: Scope | undefined): void {
-    for (const { unstored = [] } of scopesOf(around)) {
+  keepReads(parent: Scope | undefined): void {
+    for (const { unstored = [] } of scopesOf(parent)) {
       for (const one of unstored.splice(0)) this.#journal.stage(...one);
     }
   }
@@ -70,8 +70,8 @@ export class CallRecords {
     const { call, label, argument } = task;
     const journal = this.#journal;
     if (this.isReadonly(call)) return journal.flush();
-    this.keepReads(task.around);
-    const { holds = false, workflow } = this.#what.call.terms ?? {};
+    this.keepReads(task.parent);
+    const { holds = false, workflow } = this.#ctx.call.terms ?? {};
     const isGuarded = call !== undefined && journal.hasSeed && (holds || workflow !== undefined);
     if (!isGuarded || this.#hasStart(name)) return journal.flush();
     return journal.add(startNameOf(name), label, { ...facts(), ...EMPTY, of: name, argument });
@@ -89,13 +89,13 @@ export class CallRecords {
    * of the results can decide a race.
    */
   async end(task: Task, name: string, result: StepRecord, isAlone: boolean): Promise<void> {
-    const { call, label, around } = task;
+    const { call, label, parent } = task;
     const role = this.isReadonly(call) ? ("readonly" as const) : undefined;
     const hasStart = this.#hasStart(name);
     const record = { ...result, role, argument: hasStart ? undefined : task.argument };
-    if (role !== undefined && around?.unstored !== undefined) {
+    if (role !== undefined && parent?.unstored !== undefined) {
       this.#journal.release(name);
-      around.unstored.push([name, label, record]);
+      parent.unstored.push([name, label, record]);
     } else if (isAlone && hasStart && call && this.#answers.get(call) === "kept") {
       this.#journal.stage(name, label, record);
     } else await this.#journal.add(name, label, record);
@@ -104,10 +104,10 @@ export class CallRecords {
   /** Tells the author of a failed step that it has seen an old result, which no retry changes. */
   explainFailure({ name, replayedRead, unstored }: Scope, error: unknown): void {
     if (replayedRead === undefined || unstored !== undefined || isOaaSError(error)) return;
-    const { world, ref } = this.#what;
+    const { world, ref } = this.#ctx;
     const fix = "give the step the option { fresh: true } to call it in each try";
     const text = `has got the result of ${replayedRead} from an earlier try: ${fix}`;
-    world.warn(`a step of ${this.#what.name} ${text}`, ref);
+    world.warn(`a step of ${this.#ctx.name} ${text}`, ref);
     // The message stays as it is, because the method may compare it or pass it on.
     if (typeof error !== "object" || error === null || "cause" in error) return;
     const value = new Error(`step ${JSON.stringify(name)} ${text}`);

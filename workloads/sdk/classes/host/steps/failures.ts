@@ -136,10 +136,10 @@ export class Failures {
    * The unrecorded failures that a new effect may react to. A retry of the failed task is no
    * reaction.
    */
-  before(slot: string, around: Scope | undefined): readonly StepFailure[] {
+  before(slot: string, parent: Scope | undefined): readonly StepFailure[] {
     return this.#thrown.filter(
       ({ task, name }) =>
-        task.around === around && task.slot !== slot && this.#journal.get(name) === undefined,
+        task.parent === parent && task.slot !== slot && this.#journal.get(name) === undefined,
     );
   }
 

@@ -313,7 +313,7 @@ export function refusalNameOf(start: string): string {
 }
 
 /** Whether both are calls, or both are sends, of the same method on the same object. */
-export function isTwin({ slot, title, callee }: Task, past: PastTask): boolean {
+export function matches({ slot, title, callee }: Task, past: PastTask): boolean {
   return slot !== past.slot && stepTitleOf(title ?? slot, callee) === titleOf(past);
 }
 
@@ -323,7 +323,7 @@ export function titleOf({ slot, record }: PastTask): string {
 }
 
 /** Whether two slots are those of equal calls or sends, which differ only in their numbers. */
-export function isEqual(one: string, other: string): boolean {
+export function sameCall(one: string, other: string): boolean {
   return CALL_SLOT.test(one) && CALL_SLOT.exec(one)?.[1] === CALL_SLOT.exec(other)?.[1];
 }
 

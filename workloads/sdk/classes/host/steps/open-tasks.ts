@@ -23,7 +23,7 @@ const reporters = new WeakMap<HostWorld, Set<OpenTasks>>();
 
 /** The open tasks of one attempt. A halted task stays listed, because it may still take effect. */
 export class OpenTasks {
-  readonly #what: MethodCall;
+  readonly #ctx: MethodCall;
   readonly #callId: string;
   /** The start time of each open task. */
   readonly #tasks = new Map<Task, number>();
@@ -31,8 +31,8 @@ export class OpenTasks {
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
-  constructor(what: MethodCall, callId: string) {
-    this.#what = what;
+  constructor(ctx: MethodCall, callId: string) {
+    this.#ctx = ctx;
     this.#callId = callId;
   }
 
@@ -59,11 +59,11 @@ export class OpenTasks {
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#timer);
-    reporters.get(this.#what.world)?.delete(this);
+    reporters.get(this.#ctx.world)?.delete(this);
   }
 
   #reportLater(): void {
-    const { world, ref, call } = this.#what;
+    const { world, ref, call } = this.#ctx;
     if (this.#isClosed || call.terms === undefined || world.reportOpen === undefined) return;
     if (this.#timer !== undefined) return;
     const waiting = reporters.get(world) ?? new Set();

@@ -18,7 +18,7 @@ import { argumentOf, digestOf, storedAliasesOf, uuidOf } from "../nested/keys.ts
 import type { Callee, NestedCalls } from "../nested/nested-calls.ts";
 import { Halt, type Run } from "../run.ts";
 import { Replay } from "../workflow/replay.ts";
-import type { Asked } from "../workflow/situation.ts";
+import type { Requested } from "../workflow/replay-state.ts";
 import { Bodies, type Scope, type StepBody } from "./bodies.ts";
 import { CallRecords } from "./call-records.ts";
 import { Delivery } from "./delivery.ts";
@@ -48,7 +48,7 @@ export class Steps {
   gate: TaskGate | undefined;
   /** Called when the function of a step has failed. Set before the method starts. */
   onStepFailed: ((name: string) => void) | undefined;
-  readonly #what: MethodCall;
+  readonly #ctx: MethodCall;
   readonly #run: Run;
   readonly #nested: NestedCalls;
   readonly #bodies: Bodies;
@@ -58,73 +58,74 @@ export class Steps {
    * The inputs of the keys of steps. Without a seed they include the time of acceptance, because
    * callers may reuse an id once its result has expired.
    */
-  readonly #identity: readonly (string | number)[];
+  readonly #keyInputs: readonly (string | number)[];
   readonly #warn: (message: string) => void;
-  readonly #holds: boolean;
+  /** Whether the call keeps its object between attempts. */
+  readonly #holdsObject: boolean;
   /**
    * The slots that this attempt has begun. A slot is released if its task fails without a result.
    */
-  readonly #taken = new Set<string>();
+  readonly #usedSlots = new Set<string>();
   /** The tasks that the replay has admitted, until they are halted or their outcome is recorded. */
   readonly #running = new Set<Task>();
   /** The requests that have not settled. */
-  readonly #open = new Set<Promise<unknown>>();
+  readonly #pending = new Set<Promise<unknown>>();
   /**
    * Whether this attempt has got further than any earlier one. `#perform` sets it when the method
    * gets a new outcome and waits for nothing else.
    */
-  #isAhead: boolean;
-  /** The top-level steps that have begun since `#isAhead` was set. */
+  #isPastReplay: boolean;
+  /** The top-level steps that have begun since `#isPastReplay` was set. */
   readonly #newSteps = new Set<string>();
 
-  private constructor(what: MethodCall, run: Run, nested: NestedCalls, stored: StoredCall) {
-    const { world, ref } = what;
+  private constructor(ctx: MethodCall, run: Run, nested: NestedCalls, stored: StoredCall) {
+    const { world, ref } = ctx;
     const { id, acceptedAtMs, records } = stored;
-    this.#what = what;
+    this.#ctx = ctx;
     this.#run = run;
     this.#nested = nested;
-    this.#holds = what.call.terms?.holds === true;
-    this.#isAhead = what.call.durable?.attempt === 1;
+    this.#holdsObject = ctx.call.terms?.holds === true;
+    this.#isPastReplay = ctx.call.durable?.attempt === 1;
     this.#delivery = new Delivery((number) =>
       !run.waits.isEmpty && this.journal.hasUnreachedBefore(number)
         ? run.waits.ended()
-        : this.replay.holdOf(number),
+        : this.replay.holdResult(number),
     );
-    const seed = what.call.terms?.seed;
-    this.#identity =
+    const seed = ctx.call.terms?.seed;
+    this.#keyInputs =
       seed !== undefined ? [seed] : [keyNamespaceOf(world), ref.cls, ref.id, id, acceptedAtMs];
     this.#warn = (message) => world.warn(message, ref);
-    this.#bodies = new Bodies(what, run, id, () => nested.withdraw());
-    this.openTasks = new OpenTasks(what, id);
+    this.#bodies = new Bodies(ctx, run, id, () => nested.withdraw());
+    this.openTasks = new OpenTasks(ctx, id);
     const store: StoreRecord = async (name, bytes, ...more) => {
       const { isCancelled } = await world.recordStep(ref, id, name, bytes, run.signal, ...more);
       if (isCancelled) this.#bodies.cancel();
     };
-    this.journal = new Journal(run, records, store, what.call, durableOf(what.options));
-    this.#calls = new CallRecords(what, this.journal);
+    this.journal = new Journal(run, records, store, ctx.call, durableOf(ctx.options));
+    this.#calls = new CallRecords(ctx, this.journal);
     const isBusy = (held: readonly Task[]): boolean =>
-      this.#delivery.isBusy || !this.#runningBeside(held).every(isWait);
-    const isResting = (held: readonly Task[]): boolean =>
+      this.#delivery.isBusy || !this.#runningUnblocked(held).every(isWait);
+    const isWaiting = (held: readonly Task[]): boolean =>
       !this.#delivery.isBusy &&
       run.waits.isEmpty &&
-      this.#runningBeside(held).length === this.gate?.waits.resting;
-    const parts = { run, journal: this.journal, calls: this.#calls, isBusy, isResting };
-    this.replay = new Replay(what, parts);
+      this.#runningUnblocked(held).length === this.gate?.waits.resting;
+    const parts = { run, journal: this.journal, calls: this.#calls, isBusy, isWaiting };
+    this.replay = new Replay(ctx, parts);
     this.reads = new Reads(this.journal, this.#warn);
     this.failures = new Failures(run, this.journal, this.#warn);
   }
 
   /** Loads what earlier attempts have recorded. */
-  static async open(what: MethodCall, run: Run, nested: NestedCalls): Promise<Steps> {
-    const { name, world, ref } = what;
-    const { id, durable } = what.call;
+  static async open(ctx: MethodCall, run: Run, nested: NestedCalls): Promise<Steps> {
+    const { name, world, ref } = ctx;
+    const { id, durable } = ctx.call;
     if (id === undefined || durable === undefined) {
       throw needsRollout(`${name} is durable, but the data pod does not know that yet`);
     }
     // A workflow can be interrupted before its first attempt.
-    const isBlank = durable.attempt === 1 && !what.call.terms?.workflow?.news?.notices;
-    const records = isBlank ? new Map<string, Uint8Array>() : await world.listSteps(ref, id);
-    return new Steps(what, run, nested, { ...durable, id, records });
+    const hasNoRecords = durable.attempt === 1 && !ctx.call.terms?.workflow?.news?.notices;
+    const records = hasNoRecords ? new Map<string, Uint8Array>() : await world.listSteps(ref, id);
+    return new Steps(ctx, run, nested, { ...durable, id, records });
   }
 
   /** The innermost step that the calling code belongs to, even if that has ended. */
@@ -138,8 +139,8 @@ export class Steps {
   }
 
   /** The number of requests that have not settled. */
-  get openCount(): number {
-    return this.#open.size;
+  get pendingCount(): number {
+    return this.#pending.size;
   }
 
   /** Resolves when the method has got all results that exist now. */
@@ -167,36 +168,38 @@ export class Steps {
     assertStep(name, options);
     const label = `step ${JSON.stringify(name)}`;
     this.assertUnused(name, label);
-    const around = this.#bodies.scope;
-    if (around === undefined && this.#isAhead) this.#newSteps.add(name);
+    const parent = this.#bodies.scope;
+    if (parent === undefined && this.#isPastReplay) this.#newSteps.add(name);
     const inner: string[] = [];
     // A step that is paired with another one has that one's key, and so have the calls inside it.
     const effect = (slot: string): Promise<unknown> => {
       const scope: Scope = {
         name: slot,
-        root: around?.root ?? slot,
-        around,
+        root: parent?.root ?? slot,
+        parent,
         unstored: options.fresh === true ? [] : undefined,
         inner,
         open: new Set(),
         state: "running",
       };
-      return this.#bodies.run(scope, body, this.#keyOf(slot), options).catch((cause: unknown) => {
-        this.onStepFailed?.(slot);
-        this.#calls.explainFailure(scope, cause);
-        throw cause;
-      });
+      return this.#bodies
+        .run(scope, body, this.#idempotencyKeyOf(slot), options)
+        .catch((cause: unknown) => {
+          this.onStepFailed?.(slot);
+          this.#calls.explainFailure(scope, cause);
+          throw cause;
+        });
     };
     const task: Task = {
       slot: name,
       label,
       role: "step",
-      around,
+      parent,
       options,
       site: siteOf(label),
       effect,
     };
-    return await this.#track(around, this.#perform(task, inner));
+    return await this.#track(parent, this.#perform(task, inner));
   }
 
   /**
@@ -206,42 +209,42 @@ export class Steps {
    */
   async invoke(call: Callee): Promise<unknown> {
     const { target, method, json } = call;
-    const around = this.#bodies.scope;
+    const parent = this.#bodies.scope;
     // The partition is left out: that of a Hashed object changes when its slot moves.
-    const slot = this.nextSlot([target.cls, target.id, method, argumentOf(this.#what, json)]);
+    const slot = this.nextSlot([target.cls, target.id, method, argumentOf(this.#ctx, json)]);
     const label = `the call of ${method} on ${target}`;
     const callee = { target: target.toString(), method };
-    const isNew = around === undefined ? this.#isAhead : this.#newSteps.has(around.root);
+    const isNew = parent === undefined ? this.#isPastReplay : this.#newSteps.has(parent.root);
     const effect = (name: string): Promise<unknown> =>
       this.#nested.call({
         ...call,
-        key: this.#keyOf(name),
-        aliases: storedAliasesOf(this.#what),
+        key: this.#idempotencyKeyOf(name),
+        aliases: storedAliasesOf(this.#ctx),
         name: slot,
-        within: around?.root,
+        within: parent?.root,
         mayHaveRun: !isNew,
         onSealed: (error) => this.journal.add(name, label, briefRecord("failed", callee, error)),
         onAnswer: (kind) => this.#calls.noteAnswer(call, kind),
       });
     const [argument, site] = [briefArgument(json), siteOf(label)];
-    const task: Task = { slot, label, around, options: {}, callee, call, argument, site, effect };
-    if (this.replay.withholds(task)) return await this.invoke(call);
-    return await this.#track(around, this.#perform(task, []));
+    const task: Task = { slot, label, parent, options: {}, callee, call, argument, site, effect };
+    if (this.replay.reservesRecord(task)) return await this.invoke(call);
+    return await this.#track(parent, this.#perform(task, []));
   }
 
   /** Runs or replays a wait, a send or a marker of a workflow. */
   async perform(
-    given: Pick<Task, "slot" | "label" | "title" | "role" | "send" | "effect">,
+    fields: Pick<Task, "slot" | "label" | "title" | "role" | "send" | "effect">,
   ): Promise<unknown> {
-    const around = this.#bodies.scope;
-    const argument = given.send && briefArgument(String(given.send.call?.payload));
-    const task = { ...given, argument, around, options: {}, site: siteOf(given.label) };
-    return await this.#track(around, this.#perform(task, []));
+    const parent = this.#bodies.scope;
+    const argument = fields.send && briefArgument(String(fields.send.call?.payload));
+    const task = { ...fields, argument, parent, options: {}, site: siteOf(fields.label) };
+    return await this.#track(parent, this.#perform(task, []));
   }
 
   /** Throws if this attempt has used the name of a step or a wait. */
   assertUnused(name: string, label: string): void {
-    if (!this.#taken.has(name)) return;
+    if (!this.#usedSlots.has(name)) return;
     const message = `${label} is used twice in one call: in a loop, put an id into the name`;
     this.gate?.refuse(message);
     throw new Error(message);
@@ -250,23 +253,23 @@ export class Steps {
   /** The slot of the next task that these parts and the step around it identify. */
   nextSlot(parts: readonly string[]): string {
     const digest = digestOf([this.#bodies.scope?.name ?? "", ...parts]);
-    const equal = `${RESERVED_PREFIX}${digest.toString("base64url")}`;
+    const prefix = `${RESERVED_PREFIX}${digest.toString("base64url")}`;
     let count = 1;
-    while (!this.#isFree(`${equal}.${count}`)) count += 1;
-    return `${equal}.${count}`;
+    while (!this.#isSlotFree(`${prefix}.${count}`)) count += 1;
+    return `${prefix}.${count}`;
   }
 
   /** Runs an effect that leaves no record, such as a write to another object. */
   async write<T>(label: string, effect: () => Promise<T>): Promise<T> {
-    const task = { slot: label, label, around: this.#bodies.scope };
+    const task = { slot: label, label, parent: this.#bodies.scope };
     const write = async (): Promise<T> => {
       this.#begin(task, false);
-      await this.#admit(task);
-      this.#calls.keepReads(task.around);
+      await this.#prepareEffect(task);
+      this.#calls.keepReads(task.parent);
       await this.journal.flush();
       return await effect();
     };
-    return await this.#track(task.around, write());
+    return await this.#track(task.parent, write());
   }
 
   /** Throws {@link Halt} if the calling code may start no further request, not even a read. */
@@ -282,7 +285,7 @@ export class Steps {
 
   /** Resolves when every running step and nested call has ended and is recorded. */
   async drain(): Promise<void> {
-    while (this.#open.size > 0) await Promise.allSettled(this.#open);
+    while (this.#pending.size > 0) await Promise.allSettled(this.#pending);
   }
 
   /** The titles of the effects that a durable method has not repeated. A workflow parks instead. */
@@ -298,17 +301,18 @@ export class Steps {
   }
 
   /** Whether the next of several equal calls or sends may get this slot. */
-  #isFree(slot: string): boolean {
-    if (this.#taken.has(slot)) return false;
-    const meant = this.replay.history.pairOf(slot) ?? slot;
+  #isSlotFree(slot: string): boolean {
+    if (this.#usedSlots.has(slot)) return false;
+    const recordSlot = this.replay.history.pairOf(slot) ?? slot;
     return (
-      !this.#taken.has(meant) && !this.replay.history.isSkippedAt(meant, this.replay.now.place)
+      !this.#usedSlots.has(recordSlot) &&
+      !this.replay.history.isSkippedAt(recordSlot, this.replay.now.place)
     );
   }
 
   /** The running tasks, without the steps that wait for one of these held tasks. */
-  #runningBeside(held: readonly Task[]): readonly Task[] {
-    const blocked = new Set(held.flatMap(({ around }) => scopesOf(around).map(({ name }) => name)));
+  #runningUnblocked(held: readonly Task[]): readonly Task[] {
+    const blocked = new Set(held.flatMap(({ parent }) => scopesOf(parent).map(({ name }) => name)));
     return [...this.#running].filter(({ slot }) => !blocked.has(slot));
   }
 
@@ -316,13 +320,13 @@ export class Steps {
    * Tracks a request until it settles. A halted request never settles for the method, so the step
    * around it is halted too.
    */
-  async #track<T>(around: Scope | undefined, request: Promise<T>): Promise<T> {
-    const sets = [this.#open, ...scopesOf(around).map(({ open }) => open)];
+  async #track<T>(parent: Scope | undefined, request: Promise<T>): Promise<T> {
+    const sets = [this.#pending, ...scopesOf(parent).map(({ open }) => open)];
     for (const open of sets) open.add(request);
     try {
       return await request;
     } catch (cause: unknown) {
-      if (cause instanceof Halt) around?.stop?.(cause);
+      if (cause instanceof Halt) parent?.stop?.(cause);
       throw cause;
     } finally {
       for (const open of sets) open.delete(request);
@@ -334,120 +338,124 @@ export class Steps {
    * Replays or executes a task. If it fails without a result, its slot and the `inner` ones are
    * released. When the method tries it again, they find their records, as in the next attempt.
    */
-  async #perform(asked: Task, inner: readonly string[]): Promise<unknown> {
-    const { around } = asked;
-    const task = this.replay.ask(asked);
+  async #perform(requested: Task, inner: readonly string[]): Promise<unknown> {
+    const { parent } = requested;
+    const task = this.replay.request(requested);
     const { slot } = task;
-    const slots = new Set([asked.slot, slot]);
+    const slots = new Set([requested.slot, slot]);
     this.#begin(task, task.callee === undefined);
-    for (const one of slots) this.#taken.add(one);
-    for (const scope of scopesOf(around)) scope.inner.push(...slots);
+    for (const one of slots) this.#usedSlots.add(one);
+    for (const scope of scopesOf(parent)) scope.inner.push(...slots);
     const replayed = this.#replay(task);
-    this.gate?.waits.ask?.(asked, this.#isAhead && !replayed && !this.replay.now.isBehind);
-    const held = replayed === undefined ? this.replay.admit(task) : undefined;
-    const verdict = held && (await held);
-    if (verdict === "passed") return false;
-    if (verdict === "paired") return await this.#perform(asked, inner);
-    let end: StepRecord | StepFailure;
+    this.gate?.waits.ask?.(requested, this.#isPastReplay && !replayed && !this.replay.now.isBehind);
+    const pendingAdmission = replayed === undefined ? this.replay.admit(task) : undefined;
+    const admission = pendingAdmission && (await pendingAdmission);
+    if (admission === "passed") return false;
+    if (admission === "paired") return await this.#perform(requested, inner);
+    let outcome: StepRecord | StepFailure;
     try {
-      end = await (replayed ?? this.#execute(task));
+      outcome = await (replayed ?? this.#execute(task));
     } finally {
       this.#running.delete(task);
     }
     this.replay.deliver(
       task,
-      !replayed && "kind" in end,
-      ("kind" in end ? end : end.record).number,
+      !replayed && "kind" in outcome,
+      ("kind" in outcome ? outcome : outcome.record).number,
     );
-    if (replayed === undefined && this.#isAlone(task, this.gate?.waits.resting)) {
+    if (replayed === undefined && this.#isOnlyPending(task, this.gate?.waits.resting)) {
       // An earlier attempt, on other code, may have got beyond a marker or an added task.
-      this.#isAhead ||= task.role !== "changed" && !this.replay.now.isBehind;
+      this.#isPastReplay ||= task.role !== "changed" && !this.replay.now.isBehind;
       this.journal.flushSoon();
     }
-    if ("kind" in end) return this.#resultOf(task, end);
-    for (const one of [...slots, ...inner]) this.#taken.delete(one);
+    if ("kind" in outcome) return this.#resultOf(task, outcome);
+    for (const one of [...slots, ...inner]) this.#usedSlots.delete(one);
     this.failures.reset(inner);
-    this.failures.deliver(end);
+    this.failures.deliver(outcome);
     this.#nested.lift(slot);
-    throw end.error;
+    throw outcome.error;
   }
 
-  /** A halted task has left `#open`, but is still open for the method, which may race it. */
-  #isAlone({ around }: Task, resting = 0): boolean {
+  /**
+   * Whether this top-level task is the only pending request, apart from `resting` waits. False in
+   * an abandoned run: a halted task has left `#pending`, but the method may still race it.
+   */
+  #isOnlyPending({ parent }: Task, resting = 0): boolean {
     if (this.#run.abandonment !== undefined) return false;
-    return around === undefined && this.#open.size === 1 + resting && this.#run.waits.isEmpty;
+    return parent === undefined && this.#pending.size === 1 + resting && this.#run.waits.isEmpty;
   }
 
-  #begin({ slot, label, around }: Pick<Task, "slot" | "label" | "around">, isStep: boolean): void {
-    this.#assertWanted(around);
-    if (this.#run.hasEnded && !scopesOf(around).some(({ state }) => state === "running")) {
+  #begin({ slot, label, parent }: Pick<Task, "slot" | "label" | "parent">, isStep: boolean): void {
+    this.#assertNotHalted(parent);
+    if (this.#run.hasEnded && !scopesOf(parent).some(({ state }) => state === "running")) {
       throw new Error(
         `${label} came after the method had ended: await it before the method returns`,
       );
     }
-    this.#nested.begin(slot, around?.root);
+    this.#nested.begin(slot, parent?.root);
     this.failures.follow(slot, isStep);
   }
 
-  #assertWanted(around: Scope | undefined): void {
-    this.#run.assertAlive(around !== undefined);
-    if (scopesOf(around).some(({ state }) => state === "failed")) throw new Halt();
+  #assertNotHalted(parent: Scope | undefined): void {
+    this.#run.assertAlive(parent !== undefined);
+    if (scopesOf(parent).some(({ state }) => state === "failed")) throw new Halt();
   }
 
   /**
    * Records the failures, refusals and reads that a new effect may react to. Returns undefined if
    * there are none.
    */
-  #admit({ slot, around }: Pick<Task, "slot" | "around">): Promise<void> | undefined {
-    const failures = this.failures.before(slot, around);
-    const sealed = this.#nested.admit(slot, around?.root);
+  #prepareEffect({ slot, parent }: Pick<Task, "slot" | "parent">): Promise<void> | undefined {
+    const failures = this.failures.before(slot, parent);
+    const sealed = this.#nested.admit(slot, parent?.root);
     const read = this.reads.record();
     // A call that holds its object never withdraws a failure, so it needs no "kept" marks.
-    const keeps = !this.#holds && this.failures.unkept().length > 0;
-    if ((sealed ?? read) === undefined && failures.length === 0 && !keeps) return undefined;
+    const needsKeptMarks = !this.#holdsObject && this.failures.unkept().length > 0;
+    if ((sealed ?? read) === undefined && failures.length === 0 && !needsKeptMarks)
+      return undefined;
     return Promise.all([sealed, read])
       .then(() => this.failures.recordAll(failures))
-      .then(() => (this.#holds ? undefined : this.failures.keepAll()))
-      .then(() => this.#assertWanted(around));
+      .then(() => (this.#holdsObject ? undefined : this.failures.keepAll()))
+      .then(() => this.#assertNotHalted(parent));
   }
 
-  #replay(task: Asked): Promise<StepRecord | StepFailure> | undefined {
-    const name = this.#nameOf(task);
+  #replay(task: Requested): Promise<StepRecord | StepFailure> | undefined {
+    const name = this.#recordNameOf(task);
     const record = this.journal.get(name);
     this.journal.reach(name);
     // An older runner ignores recorded failures, and has gone on with the result that it got.
-    const isOlder = record !== undefined && record.number === undefined;
-    const failure = isOlder ? undefined : this.failures.replay(task);
-    const end = failure ?? record;
+    const isLegacyRecord = record !== undefined && record.number === undefined;
+    const failure = isLegacyRecord ? undefined : this.failures.replay(task);
+    const outcome = failure ?? record;
     const place: StepFacts = failure?.record ?? record ?? {};
-    this.replay.reach(task, end && (place.number ?? 0));
-    if (record?.role === "readonly" && task.around && task.call)
-      task.around.replayedRead = task.call.method;
-    return end && this.#delivery.inOrder(place, Promise.resolve(end));
+    this.replay.reach(task, outcome && (place.number ?? 0));
+    if (record?.role === "readonly" && task.parent && task.call)
+      task.parent.replayedRead = task.call.method;
+    return outcome && this.#delivery.inOrder(place, Promise.resolve(outcome));
   }
 
   async #execute(task: Task): Promise<StepRecord | StepFailure> {
     this.replay.beginEffect(task);
     this.#running.add(task);
-    if (task.call !== undefined && task.around?.unstored !== undefined) {
+    if (task.call !== undefined && task.parent?.unstored !== undefined) {
       await this.#calls
         .askReadonly(task.call)
         .catch((cause: unknown) => Promise.reject(this.#run.abandon(cause)));
     }
-    const admitted = this.#admit(task);
-    if (admitted !== undefined) await admitted;
-    const name = this.#nameOf(task);
+    const prepared = this.#prepareEffect(task);
+    if (prepared !== undefined) await prepared;
+    const name = this.#recordNameOf(task);
     this.journal.reach(name);
     this.journal.reserve(name, task.label);
     const startedAtMs = Date.now();
-    const key = task.callee === undefined ? "" : this.#keyOf(name);
+    const key = task.callee === undefined ? "" : this.#idempotencyKeyOf(name);
     const started = this.#calls.start(task, name, () => {
       const number = this.replay.now.isBehind ? this.replay.lastDelivered : this.journal.lastNumber;
       const outline = this.replay.now.outline.take();
       return { ...factsOf(task), number, startedAtMs, key, outline };
     });
     if (started !== undefined) await started.finally(this.#run.pause());
-    this.#assertWanted(task.around);
+    this.#assertNotHalted(task.parent);
     this.openTasks.add(task, startedAtMs);
     if (task.callee !== undefined) this.#bodies.watchCancel();
     const gate = task.role === "changed" ? undefined : this.gate;
@@ -484,11 +492,12 @@ export class Steps {
     const sealInner = (): Promise<void> | undefined =>
       callee === undefined ? this.#nested.seal(facts.within ?? name) : undefined;
     if ("value" in settled || isOaaSError(settled.error)) {
-      const hasOutline = this.gate && (task.send ?? (task.role === "step" && !task.around));
+      const hasOutline = this.gate && (task.send ?? (task.role === "step" && !task.parent));
       const outline = hasOutline ? this.replay.now.outline.take() : undefined;
       const record = { ...this.#recordOf(task, settled, facts), outline };
       await sealInner();
-      if (callee !== undefined) await this.#calls.end(task, name, record, this.#isAlone(task));
+      if (callee !== undefined)
+        await this.#calls.end(task, name, record, this.#isOnlyPending(task));
       else await this.journal.add(name, label, record, "value" in settled ? task.send : undefined);
       return record;
     }
@@ -538,14 +547,14 @@ export class Steps {
    * The name of a task's record. For a nested call it ends with the number of the current try,
    * because each failure uses up a key.
    */
-  #nameOf({ slot, callee }: Task): string {
+  #recordNameOf({ slot, callee }: Task): string {
     if (callee === undefined) return slot;
     let tries = 1;
     while (this.journal.get(`${slot}.${tries}`)?.kind === "failed") tries += 1;
     return `${slot}.${tries}`;
   }
 
-  #keyOf(name: string): string {
-    return uuidOf([...this.#identity, name]);
+  #idempotencyKeyOf(name: string): string {
+    return uuidOf([...this.#keyInputs, name]);
   }
 }

@@ -27,7 +27,8 @@ export interface Task {
   readonly slot: string;
   /** The name of the task in messages. */
   readonly label: string;
-  readonly around: Scope | undefined;
+  /** The step whose function has asked for the task; undefined at the top level of the method. */
+  readonly parent: Scope | undefined;
   readonly options: StepOptions;
   /** The target of a nested call; undefined for a step. */
   readonly callee?: Pick<StepFacts, "target" | "method">;
@@ -120,7 +121,7 @@ export function numberedNameOf(task: Task, asked: ReadonlyMap<Error, Task>): str
 function kindNameOf(task: Task): string {
   const method = methodOf(task);
   if (method === undefined) return task.title ?? task.slot;
-  return task.around === undefined ? method : `${task.around.root}/${method}`;
+  return task.parent === undefined ? method : `${task.parent.root}/${method}`;
 }
 
 /** The part of an argument that records keep for messages. */
@@ -130,15 +131,15 @@ export function briefArgument(json: string): string {
 }
 
 /** The facts that all records of a task have. */
-export function factsOf({ callee, send, title, role, around, argument }: Task): StepFacts {
-  const parent = around?.around && around.name;
+export function factsOf({ callee, send, title, role, parent, argument }: Task): StepFacts {
+  const innerStep = parent?.parent && parent.name;
   const sent = send && { method: send.call?.fn, argument };
-  return { ...callee, ...sent, step: title, role, within: around?.root, parent };
+  return { ...callee, ...sent, step: title, role, within: parent?.root, parent: innerStep };
 }
 
 /** A step and those around it. */
 export function scopesOf(scope: Scope | undefined): readonly Scope[] {
-  return scope === undefined ? [] : [scope, ...scopesOf(scope.around)];
+  return scope === undefined ? [] : [scope, ...scopesOf(scope.parent)];
 }
 
 /** A record that only counts a failure. */

@@ -32,7 +32,7 @@ interface Request extends OpenRequest {
 /** The waits and children of one attempt. */
 export class ConcurrentWaits implements WaitRules {
   readonly interruption: Interruption;
-  readonly #what: MethodCall;
+  readonly #ctx: MethodCall;
   readonly #run: Run;
   readonly #steps: Steps;
   readonly #inbox: Inbox;
@@ -64,11 +64,11 @@ export class ConcurrentWaits implements WaitRules {
   /** Set by the first step or call of a later attempt. */
   #caughtUp: Promise<void> | undefined;
 
-  constructor(what: MethodCall, run: Run, steps: Steps, news: NonNullable<WorkflowTerms["news"]>) {
-    const inbox = (this.#inbox = new Inbox(what, steps, news));
+  constructor(ctx: MethodCall, run: Run, steps: Steps, news: NonNullable<WorkflowTerms["news"]>) {
+    const inbox = (this.#inbox = new Inbox(ctx, steps, news));
     const interruption = (this.interruption = new Interruption(steps.journal, inbox));
-    const { patienceMs = PATIENCE_MS } = what.world;
-    this.#what = what;
+    const { patienceMs = PATIENCE_MS } = ctx.world;
+    this.#ctx = ctx;
     this.#run = run;
     this.#steps = steps;
     this.#mustAsk = news.mustAsk;
@@ -144,7 +144,7 @@ export class ConcurrentWaits implements WaitRules {
       if (request && this.interruption.hits(request.slot)) throw new Interrupted();
       if (request?.wait !== undefined) return await this.#wait(task, request.wait);
       if (request?.known !== undefined) return await this.#call(request, effect, names);
-      if (this.#what.call.durable?.attempt !== 1) await this.#catchUp();
+      if (this.#ctx.call.durable?.attempt !== 1) await this.#catchUp();
       return await effect();
     } catch (cause: unknown) {
       if (cause instanceof Interrupted && request !== undefined) await this.#stopBranch(request);
@@ -164,7 +164,7 @@ export class ConcurrentWaits implements WaitRules {
     const suspension = isKept ? this.#waker.suspension : undefined;
     this.#waker.release();
     if (suspension?.open?.starts[0] === undefined) return;
-    const { world, ref } = this.#what;
+    const { world, ref } = this.#ctx;
     this.#inbox.stop();
     await this.#inbox.listen(suspension).catch((cause: unknown) => {
       world.log("warn", `the next attempt begins the waits anew: ${messageOf(cause)}`, ref);
@@ -178,17 +178,17 @@ export class ConcurrentWaits implements WaitRules {
   }
 
   #open(task: Task, isNew: boolean, wait: Wait | undefined): Request {
-    const { slot, around, callee } = task;
+    const { slot, parent, callee } = task;
     const isWait = wait !== undefined;
     if (isWait) this.#hasFailed = false;
     const isPending = this.interruption.pendingSinceMs !== undefined;
     const wasStopped = isPending && this.#steps.journal.get(stopNameOf(slot)) !== undefined;
-    const isRefused = wasStopped || (isPending && isNew && !around && !this.#hasFailed);
+    const isRefused = wasStopped || (isPending && isNew && !parent && !this.#hasFailed);
     const known = callee && Promise.withResolvers<void>();
     const isSpared = this.#hasFailed && task.role === "step";
-    const epoch = (around && this.interruption.requests.get(around.root)?.epoch) ?? this.#epoch;
+    const epoch = (parent && this.interruption.requests.get(parent.root)?.epoch) ?? this.#epoch;
     const request = { task, slot, wait, isWait, epoch, isRefused, isSpared, known };
-    if (this.#afterRace?.epoch === this.#epoch && around === undefined) this.#afterRace = undefined;
+    if (this.#afterRace?.epoch === this.#epoch && parent === undefined) this.#afterRace = undefined;
     else if (isWait && this.#hasOnlyLosers) this.#afterRace = request;
     const { requests, isForked } = this.interruption;
     const isBesideOlder = () => [...requests.values()].some((one) => one.epoch < this.#epoch);
@@ -208,11 +208,11 @@ export class ConcurrentWaits implements WaitRules {
   #close({ slot, known, task, isWait, epoch }: Request, hasFailed: boolean): void {
     known?.resolve();
     this.interruption.requests.delete(slot);
-    if (task.around === undefined) this.#wasOvertaken = epoch <= this.#topEpoch;
-    if (task.around === undefined) this.#topEpoch = this.#epoch;
+    if (task.parent === undefined) this.#wasOvertaken = epoch <= this.#topEpoch;
+    if (task.parent === undefined) this.#topEpoch = this.#epoch;
     this.#epoch += 1;
     this.#isAfterEffect = !isWait;
-    this.#hasFailed ||= hasFailed && task.around === undefined;
+    this.#hasFailed ||= hasFailed && task.parent === undefined;
     this.#waker.progress(false);
   }
 
@@ -220,7 +220,7 @@ export class ConcurrentWaits implements WaitRules {
   async #stopBranch(request: Request): Promise<void> {
     const { interruption } = this;
     const { task, slot, isStopped } = request;
-    if (interruption.isForked && interruption.pendingSinceMs !== undefined && !task.around) {
+    if (interruption.isForked && interruption.pendingSinceMs !== undefined && !task.parent) {
       request.isRefused = true;
       // The workflow may suspend, and the task must not run when it resumes.
       const { journal } = this.#steps;
@@ -273,7 +273,7 @@ export class ConcurrentWaits implements WaitRules {
     };
     const mark = inbox.mark(startMarkOf(name)) ?? inbox.mark(endMarkOf(key));
     if (mark !== undefined) await rest(mark.isPolled, mark.isPolled || this.#mustAsk);
-    else if (this.#what.call.durable?.attempt !== 1) await this.#catchUp();
+    else if (this.#ctx.call.durable?.attempt !== 1) await this.#catchUp();
     try {
       const result = await watchingStored((announces) => rest(!announces, false), effect);
       request.tell = undefined;
@@ -290,7 +290,7 @@ export class ConcurrentWaits implements WaitRules {
     const send = async (): Promise<void> => {
       const sent = `${name}.interrupted`;
       if (journal.get(sent) !== undefined) return;
-      const later = new Later(this.#what.ref, this.#what.world);
+      const later = new Later(this.#ctx.ref, this.#ctx.world);
       later.send(ObjectRef.parse(callee?.target ?? ""), INTERRUPT_FUNCTION, { key }, undefined);
       await journal.add(sent, label, STARTED, later.calls[0]);
     };

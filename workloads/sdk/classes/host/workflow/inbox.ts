@@ -18,15 +18,15 @@ interface Poll {
 export class Inbox {
   /** Each answer of the leader replaces it. */
   news: News;
-  readonly #what: MethodCall;
+  readonly #ctx: MethodCall;
   readonly #steps: Steps;
   /** The marks that were looked up in the journal, or have come since the attempt began. */
   readonly #marks = new Map<string, Mark | undefined>();
   /** Set by `listen`, until its answer or `stop`. */
   #poll: Poll | undefined;
 
-  constructor(what: MethodCall, steps: Steps, news: News) {
-    this.#what = what;
+  constructor(ctx: MethodCall, steps: Steps, news: News) {
+    this.#ctx = ctx;
     this.#steps = steps;
     this.news = news;
   }
@@ -38,7 +38,7 @@ export class Inbox {
 
   /** Resolves to true when news have come, and to false if another poll takes care of that. */
   async listen(waiting: Suspension, blocked: readonly StepTimer[] = []): Promise<boolean> {
-    const { world, ref, call } = this.#what;
+    const { world, ref, call } = this.#ctx;
     const { kind, atMs, afterMs, version, open } = waiting;
     const hasStarts = open?.starts[0] !== undefined;
     const topic = [kind, atMs, afterMs, version, hasStarts, blocked.length].join();

@@ -76,7 +76,7 @@ export class Interruption {
   get isAtWait(): boolean {
     const newest = this.#newest;
     const all = [...this.requests.values()];
-    if (this.isForked) return all.every((one) => throwsAtOnce(one) || one.task.around);
+    if (this.isForked) return all.every((one) => throwsAtOnce(one) || one.task.parent);
     return all.some(({ isWait, epoch }) => isWait && epoch === newest);
   }
 

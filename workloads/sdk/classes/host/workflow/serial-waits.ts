@@ -110,7 +110,7 @@ export class SerialWaits implements WaitRules {
   /** The record parks code that would later make this call with another argument, and so again. */
   async #noteStored(task: Task): Promise<void> {
     const { journal } = this.#parts.steps;
-    if (task.around !== undefined) return;
+    if (task.parent !== undefined) return;
     const name = `${task.slot}.start`;
     if (journal.get(name) === undefined) {
       const step = `start of ${stepTitleOf(task.slot, task.callee)}`;

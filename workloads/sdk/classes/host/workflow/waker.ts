@@ -81,7 +81,7 @@ export class Waker {
     if (!this.#isWanted(rest)) return Promise.reject(new Halt());
     const woken = Promise.withResolvers<Turn>();
     this.#rests.set(rest, woken);
-    for (const scope of scopesOf(rest.task.around)) scope.onFailed = () => this.release();
+    for (const scope of scopesOf(rest.task.parent)) scope.onFailed = () => this.release();
     this.#listen();
     return woken.promise;
   }
@@ -116,7 +116,7 @@ export class Waker {
   /** Resolves when all other tasks rest, or `isNeeded` fails. One caller at a time. */
   async awaitRunning(isNeeded: () => boolean): Promise<void> {
     await setImmediate();
-    while (isNeeded() && this.#parts.steps.openCount > this.size + 1) {
+    while (isNeeded() && this.#parts.steps.pendingCount > this.size + 1) {
       await new Promise<void>((resolve) => (this.#onChange = resolve));
       await setImmediate();
     }
@@ -148,14 +148,14 @@ export class Waker {
   }
 
   #isWanted({ task }: Rest): boolean {
-    const states = scopesOf(task.around).map(({ state }) => state);
+    const states = scopesOf(task.parent).map(({ state }) => state);
     if (!this.#isAlive || states.includes("failed")) return false;
     return !this.#parts.run.hasEnded || states.includes("running");
   }
 
   get #isIdle(): boolean {
     const { run, steps } = this.#parts;
-    return this.size > 0 && steps.openCount === this.size && run.waits.isEmpty;
+    return this.size > 0 && steps.pendingCount === this.size && run.waits.isEmpty;
   }
 
   async #runRounds(): Promise<void> {
@@ -241,9 +241,9 @@ export class Waker {
       this.#stopPatience ??= this.#startPatience();
     }
     if (!run.waits.isEmpty) void run.waits.ended().then(() => this.changed());
-    const scopes = new Set([...this.#rests.keys()].flatMap(({ task }) => scopesOf(task.around)));
+    const scopes = new Set([...this.#rests.keys()].flatMap(({ task }) => scopesOf(task.parent)));
     const timers = [...scopes].flatMap(({ timer }) => timer ?? []);
-    const blocked = steps.openCount === this.size + timers.length ? timers : [];
+    const blocked = steps.pendingCount === this.size + timers.length ? timers : [];
     inbox.listen(this.suspension, blocked).then(
       (hasNews) => hasNews && this.changed(),
       (cause: unknown) => this.#fail(cause),

@@ -41,18 +41,18 @@ export class Workflow implements WorkflowBinding, TaskGate {
   readonly waits: WaitRules;
   /** The same as `waits` from call format 3 on. */
   readonly concurrent: ConcurrentWaits | undefined;
-  readonly #what: MethodCall;
+  readonly #ctx: MethodCall;
   readonly #parts: WorkflowParts;
   readonly #markers: Markers;
   /** Settles when the latest send is stored. Each send awaits the one before it. */
   #lastSend: Promise<unknown> = Promise.resolve();
 
-  constructor(what: MethodCall, parts: WorkflowParts) {
-    this.#what = what;
+  constructor(ctx: MethodCall, parts: WorkflowParts) {
+    this.#ctx = ctx;
     this.#parts = parts;
     const { run, steps, terms } = parts;
     const refuse = (message: string): never => this.refuse(message);
-    this.concurrent = terms.news && new ConcurrentWaits(what, run, steps, terms.news);
+    this.concurrent = terms.news && new ConcurrentWaits(ctx, run, steps, terms.news);
     this.waits = this.concurrent ?? new SerialWaits({ run, steps, terms, refuse });
     this.replay = parts.steps.replay;
     this.#markers = new Markers(parts.steps);
@@ -68,12 +68,12 @@ export class Workflow implements WorkflowBinding, TaskGate {
 
   send(ref: ObjectRef, method: string, payload: unknown, when: When | undefined): Promise<void> {
     const { run, steps } = this.#parts;
-    const { world, ref: own } = this.#what;
+    const { world, ref: own } = this.#ctx;
     if (this.waits instanceof SerialWaits) this.waits.assertNoWait();
     const slotOf = (json: string): string =>
-      steps.nextSlot(["send", ref.cls, ref.id, method, argumentOf(this.#what, json)]);
+      steps.nextSlot(["send", ref.cls, ref.id, method, argumentOf(this.#ctx, json)]);
     // The slot numbers equal sends also across the steps that a replay skips.
-    const seed = this.#what.call.terms?.seed ?? crypto.randomUUID();
+    const seed = this.#ctx.call.terms?.seed ?? crypto.randomUUID();
     const later = new Later(own, world, undefined, undefined, (_parts, json) =>
       uuidOf([seed, slotOf(json)]),
     );
@@ -87,7 +87,7 @@ export class Workflow implements WorkflowBinding, TaskGate {
       await previous;
       run.assertAlive(true);
       // The method may not await its send, so a failure must end the attempt to be noticed.
-      const refusal = await refusalOfTarget(this.#what, ref, method).catch(messageOf);
+      const refusal = await refusalOfTarget(this.#ctx, ref, method).catch(messageOf);
       if (refusal !== undefined) throw run.abandon(`send of ${method} on ${ref}: ${refusal}`);
       return null;
     };
@@ -114,7 +114,7 @@ export class Workflow implements WorkflowBinding, TaskGate {
 
   refuseState(what: string): never {
     const fix = "call a method of the object instead, through remote(this.ref)";
-    return this.refuse(`${this.#what.name} is a workflow, and cannot use ${what}: ${fix}`);
+    return this.refuse(`${this.#ctx.name} is a workflow, and cannot use ${what}: ${fix}`);
   }
 
   /** During a replay the fault is that of new code, which must not end the calls of the old one. */
@@ -146,7 +146,7 @@ export class Workflow implements WorkflowBinding, TaskGate {
   }
 
   #assertOwnReadonly(label: string, { ref, method }: Condition): void {
-    const { ref: own, methods } = this.#what;
+    const { ref: own, methods } = this.#ctx;
     if (ref.cls !== own.cls || ref.id !== own.id) {
       const fix = "let the other object send its news to this one";
       this.refuse(`${label} waits for ${ref}, and can wait only for its own object: ${fix}`);

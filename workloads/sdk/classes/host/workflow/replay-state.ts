@@ -8,45 +8,57 @@ import { isWait, numberedNameOf, type Task } from "../steps/task.ts";
 import type { Outline } from "./outline.ts";
 
 /** A task that the method has asked for. */
-export interface Asked extends Task {
-  /** Its own slot, and the one whose records it uses. They differ if it is paired. */
+export interface Requested extends Task {
+  /** The slot that the task's own name or argument gives it. */
   readonly own: string;
+  /** The slot whose records it uses: `own`, unless it is paired. Set by `Replay.request`. */
   slot: string;
-  /** The value of `Situation.place` at the request. */
+  /** The value of `ReplayState.place` at the request. */
   readonly place: number;
-  /** That of `Situation.wait` at the request, and then at the outcome: other branches wait too. */
+  /**
+   * The value of `ReplayState.wait` at the request. `Replay.deliver` updates it at the outcome,
+   * because a wait of another branch may have ended in between.
+   */
   wait: number;
-  /** The number of its recorded outcome. */
+  /** The number of its recorded outcome. Set by `Replay.reach`. */
   result?: number | undefined;
   /** Whether it is a readonly call. Set by the decision `probe`. */
   isReadonly?: boolean;
 }
 
 /** The progress of one attempt through the records of the earlier ones. */
-export class Situation {
-  readonly what: Pick<MethodCall, "name" | "ref" | "options" | "call">;
+export class ReplayState {
+  readonly ctx: Pick<MethodCall, "name" | "ref" | "options" | "call">;
   readonly isWorkflow: boolean;
   readonly history: Past;
   readonly outline: Outline;
-  /** The decisions that an operator has named (api/workload/oaas/calls/decisions.ts). */
-  readonly named: readonly string[];
+  /** The operator's --skip, --run and --same flags (api/workload/oaas/calls/decisions.ts). */
+  readonly flags: readonly string[];
   /** The tasks in the order of their requests, by their `site`. */
-  readonly asked = new Map<Error, Asked>();
-  /** The tasks that may not start yet. */
-  readonly held = new Set<Asked>();
-  /** The tasks that run while the replay is behind, until the method has their outcome. */
-  readonly late = new Set<Asked>();
-  /** The highest numbers of a result, and of a wait, that the method has got. */
+  readonly requests = new Map<Error, Requested>();
+  /** The tasks that may not start yet. `Replay.admit` adds one, and a decision releases it. */
+  readonly held = new Set<Requested>();
+  /** The tasks that a decision has started out of order, until the method has their outcome. */
+  readonly late = new Set<Requested>();
+  /**
+   * The position in the history: the highest number of a result that the method has got. Results
+   * are numbered in the order of their completion. `Replay.deliver` raises it.
+   */
   place = 0;
+  /** The number of the last `sleep` or `until` that has returned. Set by `Replay.deliver`. */
   wait = 0;
-  /** The number of the result that is kept from the method. Results up to `released` are not. */
+  /**
+   * The number of the recorded result that is kept from the method. `Replay.holdResult` sets it,
+   * and it is reset when the result is handed over.
+   */
   heldResult: number | undefined;
+  /** Results up to this number are never held again. Set by the decision `release`. */
   released = 0;
   /**
    * Whether an operator's acceptance covers the next choice. In a workflow it ends when an added
    * task starts or the method gets a new result, because no dry run sees further.
    */
-  accepts: boolean;
+  accepted: boolean;
   /** Whether the method has returned or thrown. Each tick updates it. */
   hasEnded = false;
   /** The choices so far, in words. */
@@ -54,13 +66,13 @@ export class Situation {
   /** The answers of `nameOf`, by `site`. A named decision compares each task with each record. */
   readonly #names = new Map<Error, string>();
 
-  constructor(what: Situation["what"], history: Past, outline: Outline) {
-    this.what = what;
-    this.isWorkflow = what.options.workflow === true;
+  constructor(ctx: ReplayState["ctx"], history: Past, outline: Outline) {
+    this.ctx = ctx;
+    this.isWorkflow = ctx.options.workflow === true;
     this.history = history;
     this.outline = outline;
-    this.named = what.call.terms?.decisions ?? [];
-    this.accepts = what.call.terms?.acceptsCode === true;
+    this.flags = ctx.call.terms?.decisions ?? [];
+    this.accepted = ctx.call.terms?.acceptsCode === true;
   }
 
   /** Whether a workflow has yet to ask for a record, or for the wait at which it stopped. */
@@ -73,31 +85,32 @@ export class Situation {
   }
 
   /** The held tasks that no earlier attempt has begun. */
-  get added(): readonly Asked[] {
+  get added(): readonly Requested[] {
     return [...this.held].filter(({ slot }) => !this.history.isBegun(slot));
   }
 
   /** The numbers of the finished waits that the method has asked for. */
   get waits(): readonly number[] {
-    return [...this.asked.values()].filter(isWait).flatMap(({ result }) => result ?? []);
+    return [...this.requests.values()].filter(isWait).flatMap(({ result }) => result ?? []);
   }
 
   /** The name of a task in an operator's decisions, such as "pay#2". It may be the next one. */
   nameOf(task: Task): string {
-    if (!this.#names.has(task.site)) this.#names.set(task.site, numberedNameOf(task, this.asked));
+    if (!this.#names.has(task.site))
+      this.#names.set(task.site, numberedNameOf(task, this.requests));
     return this.#names.get(task.site) ?? "";
   }
 
   /** Whether the operator has given this decision, for these tasks or for their whole method. */
-  isNamed(kind: string, ...tasks: readonly (Task | PastTask)[]): boolean {
-    if (this.named.length === 0) return false;
+  hasFlag(kind: string, ...tasks: readonly (Task | PastTask)[]): boolean {
+    if (this.flags.length === 0) return false;
     const names = tasks.map((one) => ("site" in one ? this.nameOf(one) : this.history.nameOf(one)));
-    return hasDecision(this.named, kind, names);
+    return hasDecision(this.flags, kind, names);
   }
 
-  /** The named decisions whose tasks this call has, as far as the method has come. */
-  get fitting(): readonly string[] {
-    const asked = [...this.asked.values()].map((task) => this.nameOf(task));
-    return fittingDecisions(this.named, asked, this.history.names);
+  /** The flags that name tasks of this call, as far as the method has come. */
+  get matched(): readonly string[] {
+    const names = [...this.requests.values()].map((task) => this.nameOf(task));
+    return fittingDecisions(this.flags, names, this.history.names);
   }
 }
