@@ -233,7 +233,7 @@ describe("a controller on an API server", () => {
 
   it("does not prune what only inherited the label", async () => {
     const world = widgetWorld();
-    world.server.userApply(WIDGET, widget("w", { text: "a" }));
+    world.server.userApply(WIDGET, widget("w", { text: "a", service: true }));
     const uid = world.server.read(WIDGET, inShop("w"))?.metadata.uid ?? "";
     world.server.userApply(KINDS.ConfigMap, {
       apiVersion: "v1",
@@ -242,6 +242,12 @@ describe("a controller on an API server", () => {
     });
     running = world.start();
     await world.clock.advance(1_000);
+    world.server.userApply(WIDGET, widget("w", { text: "a" }));
+    await world.clock.advance(1_000);
+    // The deletion of the Service shows that the controller has pruned.
+    expect(writes(world).filter((one) => one.startsWith("DELETE"))).toEqual([
+      "DELETE /api/v1/namespaces/shop/services/w-svc 200",
+    ]);
     expect(world.server.read(KINDS.ConfigMap, inShop("other"))).toBeDefined();
   });
 
