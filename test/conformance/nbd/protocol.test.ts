@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 
 import { afterEach, describe, expect, it, jest } from "@jest/globals";
 
+import type { Logger } from "#api/base/index.ts";
 import { MemoryVolume } from "#test/support/memory-volume.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { NbdServerOptions } from "#workloads/ost/nbd/server.ts";
@@ -64,8 +65,15 @@ describe("the handshake", () => {
   });
 
   it("refuses another key", async () => {
-    await start();
-    await expect(new RawClient(server.port).secure(randomBytes(32))).rejects.toThrow();
+    const warn = jest.fn<Logger["warn"]>();
+    const log: Logger = { ...silentLogger, warn, child: () => log };
+    await start({ log });
+    const refused = new RawClient(server.port).secure(randomBytes(32));
+    // Versions of OpenSSL differ in the alert for a wrong key.
+    await expect(refused).rejects.toThrow(/alert (decrypt error|illegal parameter)/);
+    await until("the warning", () => warn.mock.calls.length > 0);
+    const error = expect.stringMatching(/BINDER_DOES_NOT_VERIFY.*key or user name may be wrong/);
+    expect(warn.mock.calls).toEqual([["client dropped", { error }]]);
     await admitted();
   });
 
