@@ -120,14 +120,16 @@ describe("after it", () => {
   });
 
   const elsewhere = spec().slots.map((slot) => ({ ...slot, partition: 0 }));
+  const fewer = spec().partitions.slice(0, 1);
 
-  it.each<[string, Change]>([
-    ["another name", { collection: "shop.Order" }],
-    ["another type", { shardType: "Mst" }],
-    ["another partitioning", { partitioning: "Explicit" }],
-    ["fewer partitions", { partitions: spec().partitions.slice(0, 1) }],
-    ["slots elsewhere", { slots: elsewhere }],
-  ])("%s is refused", (_name, change) => {
-    expect(checkTransition(spec(), spec(change))).toBeDefined();
+  it.each<[string, Change, string, string]>([
+    ["another name", { collection: "shop.Order" }, "INVALID_SPEC", "has another name"],
+    ["another type", { shardType: "Mst" }, "UNSUPPORTED", "the shard type from Raft to Mst"],
+    ["another partitioning", { partitioning: "Explicit" }, "UNSUPPORTED", "the partitioning"],
+    ["fewer partitions", { partitions: fewer }, "UNSUPPORTED", "removing partitions"],
+    ["slots elsewhere", { slots: elsewhere }, "INVALID_SPEC", "2048 goes from partition 1 to 0"],
+  ])("%s is refused", (_name, change, reason, says) => {
+    const message = expect.stringContaining(says);
+    expect(checkTransition(spec(), spec(change))).toEqual({ reason, message });
   });
 });

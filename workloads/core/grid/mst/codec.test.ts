@@ -74,16 +74,29 @@ describe("messages as bytes", () => {
     );
   });
 
-  it("are rejected without throwing when they are truncated or garbled", async () => {
+  it("are rejected when they are truncated inside a field", async () => {
+    await fc.assert(
+      fc.property(anyMessage, fc.nat(), (message, at) => {
+        const bytes = encodeMstMessage(message);
+        expect(decodeMstMessage(bytes.subarray(0, -1))).toBeUndefined();
+        // A cut between two fields may leave a valid message, which must account for every byte.
+        const prefix = bytes.subarray(0, at % bytes.byteLength);
+        const short = decodeMstMessage(prefix);
+        if (short === undefined) return;
+        expect(encodeMstMessage(short).subarray(0, prefix.byteLength)).toEqual(prefix);
+      }),
+      { numRuns: 300 },
+    );
+  });
+
+  it("are rejected, or decode to a valid message, when they are garbled", async () => {
     await fc.assert(
       fc.property(anyMessage, fc.nat(), fc.nat(255), (message, at, byte) => {
         const bytes = encodeMstMessage(message).slice();
-        const place = at % bytes.byteLength;
-        bytes[place] = byte;
+        bytes[at % bytes.byteLength] = byte;
         const garbled = decodeMstMessage(bytes);
-        if (garbled !== undefined) expect(garbled.pull).toBeGreaterThanOrEqual(0);
-        const short = decodeMstMessage(bytes.subarray(0, place));
-        if (short !== undefined) expect(short.header.generation).toBeGreaterThanOrEqual(0);
+        if (garbled === undefined) return;
+        expect(decodeMstMessage(encodeMstMessage(garbled))).toEqual(garbled);
       }),
       { numRuns: 300 },
     );
