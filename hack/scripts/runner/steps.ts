@@ -16,7 +16,8 @@ export const PHASES: readonly (readonly Group[])[] = [
   // These use every core and need nothing from the machine, so they run while needs are provided.
   [["unit", "simulation"]],
   [
-    ["e2e"],
+    // A test that puts real servers under load misses their deadlines beside a busy cluster.
+    ["e2e", "conformance-load"],
     [...STATIC_STEPS, "conformance", "integration", "docs"],
     ["conformance-data", "spec-edits"],
     ["sim-volume", "sim-odgm", "sim-calls", "sim-s3", "sim-operators"],

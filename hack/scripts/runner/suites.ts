@@ -27,6 +27,7 @@ const GUARDS_DATA = /^test\/\w+\/(odgm|kv|ost|volumes?|mds|csi|s3|sdk)\//;
 
 /** A test file belongs to the first step that matches. */
 const FILE_STEPS = [
+  { step: "conformance-load", files: /^test\/conformance\/odgm\/program\/scale\./ },
   { step: "conformance-data", files: /^test\/conformance\/(odgm|gateway|s3)\// },
   { step: "spec-edits", files: /^test\/conformance\/mutation\// },
   { step: "conformance", files: /^test\/conformance\// },
