@@ -18,7 +18,7 @@ import { failuresOfUnmet, NEED_MARKERS, withoutUnmet, type Unmet } from "./needs
 import type { Form } from "./options.ts";
 import type { Entry } from "./record.ts";
 import { listLines } from "./report.ts";
-import { forecast } from "./schedule.ts";
+import { forecast, runSeconds } from "./schedule.ts";
 import { selectSuites, type Selection } from "./select.ts";
 import { ALL_STEPS } from "./steps.ts";
 import { FORMAT_SUITES, STORED_FORMATS } from "./stored-formats.ts";
@@ -142,12 +142,12 @@ describe("the forms", () => {
     expect(names([...run, ...cut, ...skips]).toSorted()).toEqual(names(suites).toSorted());
   });
 
-  it("quick has seeds of each simulation and one e2e, and is planned for under 12 minutes", () => {
+  it("quick has seeds of each simulation and one e2e, and takes a small part of all", () => {
     const { selected } = select("quick");
     const seeds = selected.filter(({ step }) => step.startsWith("sim-"));
     expect(seeds).toHaveLength(Object.keys(SUITES).length);
     expect(names(selected.filter(({ step }) => step === "e2e"))).toEqual(["e2e/quickstart"]);
-    expect(forecast(selected, Infinity).seconds).toBeLessThan(12 * 60);
+    expect(runSeconds(selected)).toBeLessThan(runSeconds(suites) / 10);
   });
 
   it("changed runs the quick suites, simulation and the data of former releases in any budget", () => {
@@ -156,19 +156,20 @@ describe("the forms", () => {
     expect(names(forecast(select("changed").selected, 0).run).toSorted()).toEqual(want.toSorted());
   });
 
-  it("changed reaches every suite within seven runs, although each run outdates every pass", () => {
+  it("changed reaches every suite in repeated runs, although each run outdates every pass", () => {
     const lastRun = new Map<string, number>();
     const entryOf = ({ name }: Suite): Entry => ({ unprovenSinceMs: lastRun.get(name) ?? 0 });
-    for (let run = 1; run <= 7; run += 1) {
+    const missing = (): readonly string[] =>
+      names(suites.filter(({ name, tier }) => tier !== "random" && !lastRun.has(name)));
+    const budgetSeconds = runSeconds(suites) / 4;
+    for (let run = 1; run <= 7 && missing().length > 0; run += 1) {
       const evidence = { changed: [], graph, runStartMs: run, entryOf, inputsOf: () => "" };
       const { selected } = selectSuites(suites, { form: "changed", steps: ALL_STEPS }, evidence);
-      const plan = forecast(selected, 55 * 60);
-      expect(plan.seconds).toBeLessThanOrEqual(55 * 60);
+      const plan = forecast(selected, budgetSeconds);
+      expect(plan.seconds).toBeLessThanOrEqual(budgetSeconds);
       for (const { name } of plan.run) lastRun.set(name, run);
     }
-    expect(
-      names(suites.filter(({ name, tier }) => tier !== "random" && !lastRun.has(name))),
-    ).toEqual([]);
+    expect(missing()).toEqual([]);
   });
 
   it("changed gives the budget to the suites that the change concerns, and names those it cuts", () => {
@@ -181,15 +182,15 @@ describe("the forms", () => {
     const [heading, list] = listLines(selection, 30 * 60).slice(-3);
     expect(heading).toMatch(/^incomplete: /);
     expect(list?.trim().split(", ").toSorted()).toEqual(cut.toSorted());
-    expect(listLines(selection, 100 * 60).join()).not.toContain("incomplete");
+    expect(listLines(selection, runSeconds(suites) / 2).join()).not.toContain("incomplete");
   });
 
   it("changed keeps its budget with an empty record when every file has changed", () => {
     const { selected } = select("changed", tree.files);
     const required = selected.filter(({ isRequired }) => isRequired);
     expect(names(required)).toContain("e2e/upgrade");
-    // The rest of the budget is for installing, and for building the programs of the cluster.
-    expect(forecast(required, 0).seconds).toBeLessThanOrEqual(35 * 60);
+    // CI is to end within 65 minutes, and must also install and build the programs of the cluster.
+    expect(forecast(required, 0).seconds).toBeLessThanOrEqual(50 * 60);
     expect(forecast(selected, 50 * 60).seconds).toBeLessThanOrEqual(50 * 60);
   });
 
