@@ -168,7 +168,6 @@ const OTHERS: readonly E2eSuite[] = [
   {
     name: "applications",
     images: CODE,
-    isNamespaced: true,
     about: ["examples/shop", "workloads/sdk/client", ...CLASSES, ...GRID],
   },
   {
