@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import type { Entry } from "./record.ts";
 
-/** The wall time and the CPU time of a suite's last pass in a whole run on two cores. */
+/** A suite's wall time and CPU time on two cores. Without a CPU time, it is only an estimate. */
 type Duration = Pick<Entry, "seconds" | "cpuSeconds">;
 
 /** The durations by the name of the suite. */
