@@ -24,7 +24,12 @@ describe("the command line", () => {
 
   it("accepts the names that released versions gave to steps", () => {
     const { steps } = parseOptions(ALL_STEPS, ["--only=data-plane,mutation,mutants"], () => {});
-    expect(steps).toEqual(["conformance-data", "spec-edits", "mutants-operators"]);
+    expect(steps).toEqual([
+      "conformance-load",
+      "conformance-data",
+      "spec-edits",
+      "mutants-operators",
+    ]);
   });
 
   it.each([

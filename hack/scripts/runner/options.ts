@@ -105,7 +105,7 @@ function parseSteps(available: readonly string[], text: string): readonly string
   const names = text
     .split(",")
     .filter((name) => name !== "")
-    .map((name) => STEP_ALIASES.get(name) ?? name);
+    .flatMap((name) => STEP_ALIASES.get(name) ?? name);
   if (names.length === 0 || names.some((name) => !available.includes(name))) {
     throw new InvalidArgumentError(`The steps are ${available.join(", ")}.`);
   }

@@ -28,9 +28,9 @@ export const PHASES: readonly (readonly Group[])[] = [
 /** Every step, in order. */
 export const ALL_STEPS: readonly string[] = PHASES.flat(2);
 
-/** The names that released versions gave to steps. `--only` accepts them too. */
-export const STEP_ALIASES: ReadonlyMap<string, string> = new Map([
-  ["data-plane", "conformance-data"],
-  ["mutation", "spec-edits"],
-  ["mutants", "mutants-operators"],
+/** Names that released versions gave to steps, and the steps that have their suites. */
+export const STEP_ALIASES: ReadonlyMap<string, readonly string[]> = new Map([
+  ["data-plane", ["conformance-data", "conformance-load"]],
+  ["mutation", ["spec-edits"]],
+  ["mutants", ["mutants-operators"]],
 ]);
