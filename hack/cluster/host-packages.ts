@@ -76,11 +76,6 @@ export const BROWSER_PROGRAMS: readonly HostProgram[] = [
   { program: "chromium", package: "chromium", purpose: "calls the gateway from a web page" },
 ];
 
-/** Copies the files of a snapshot out of the cluster's volumes, as a backup tool does. */
-export const BACKUP_PROGRAMS: readonly HostProgram[] = [
-  { program: "restic", package: "restic", purpose: "backs up the snapshot of a claim" },
-];
-
 /** A client of S3 that archives the log of a database. */
 export const PGBACKREST_PROGRAMS: readonly HostProgram[] = [
   { program: "pgbackrest", package: "pgbackrest", purpose: "backs up PostgreSQL to an S3 store" },
@@ -91,7 +86,6 @@ export const TEST_PROGRAMS: readonly HostProgram[] = [
   ...PYTHON_PROGRAMS,
   ...STORAGE_PROGRAMS,
   ...TRACE_PROGRAMS,
-  ...BACKUP_PROGRAMS,
 ];
 
 /** The programs of the list that are not installed. `exists` and `path` are arguments for tests. */

@@ -7,6 +7,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
+import { hostRunner } from "#hack/cluster/run-host.ts";
 import { deploySnapshots, removeSnapshots } from "#hack/scripts/deploy/snapshots.ts";
 import { Commits, type DatabaseCopy } from "#test/support/commits.ts";
 
@@ -45,6 +47,7 @@ const SNAPSHOTS_MIN = 7;
 const KEPT = 3;
 const CLAIM = `data-${DATABASE_POD}`;
 const SIZE = "128Mi";
+const RESTIC = { program: "restic", package: "restic", purpose: "backs up a snapshot" };
 /** StorageClasses of one copy, by file system: the disks have no room for more. */
 const SINGLE = { ext4: "e2e-single-ext4", xfs: "e2e-single-xfs" };
 /** Holds the backup, on a disk that no target uses. */
@@ -89,6 +92,7 @@ beforeAll(async () => {
     const parameters = { copies: "1", "csi.storage.k8s.io/fstype": type };
     await world.kube.apply(JSON.stringify({ ...head, provisioner: "csi.rawstor.io", parameters }));
   }
+  await ensureHostPrograms(hostRunner, say, [RESTIC], "");
   resticImage = await loadToolImage(world.cluster, {
     name: "restic",
     programs: ["/usr/bin/restic"],
