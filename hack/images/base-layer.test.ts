@@ -17,6 +17,11 @@ describe("parseLdd", () => {
     ]);
   });
 
+  it("shortens the path of a library that is found relative to its program", () => {
+    const output = "\tlibc.so.6 => /opt/tool/bin/../lib/libc.so.6 (0x00007efce4c1f000)";
+    expect(parseLdd(output)).toEqual(["/opt/tool/lib/libc.so.6"]);
+  });
+
   it.each([
     { output: "\tlibatomic.so.1 => not found", want: "libatomic.so.1" },
     { output: "\tnot a dynamic executable", want: "no C library" },

@@ -4,7 +4,7 @@
 // brings its own roots, and a building machine may trust more than others should.
 import { createHash } from "node:crypto";
 import { mkdir, readFile, rename, stat, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, normalize } from "node:path";
 
 import { ImageError } from "./model.ts";
 import { digestOf, packLayer, type LayerEntry } from "./layer.ts";
@@ -104,7 +104,8 @@ export function parseLdd(output: string): string[] {
   for (const line of output.split("\n")) {
     if (line.includes("not found")) throw new ImageError("IMAGE_BASE", `missing: ${line.trim()}`);
     const path = /(?:=>\s+|^\s*)(\/\S+)\s+\(0x/.exec(line)?.[1];
-    if (path !== undefined) paths.push(path);
+    // A search path such as `$ORIGIN/../lib` is printed as it is.
+    if (path !== undefined) paths.push(normalize(path));
   }
   if (!paths.some((path) => path.includes("/libc.so"))) {
     throw new ImageError("IMAGE_BASE", `no C library in the output of ldd:\n${output}`);

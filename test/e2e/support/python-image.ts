@@ -14,8 +14,10 @@ import { loadToolImage } from "./tool-image.ts";
 export const SAMPLES = join(import.meta.dirname, "..", "..", "..", "config", "samples", "python");
 
 const ZENOH = join(import.meta.dirname, "..", "..", "conformance", "zenoh", "requirements.txt");
-const WHERE =
-  "import os, sys; print(os.path.realpath(sys.executable)); print(os.path.dirname(os.__file__))";
+/** Python looks for its library beside its program, so both paths must be free of links. */
+const WHERE = `import os, sys
+print(os.path.realpath(sys.executable))
+print(os.path.realpath(os.path.dirname(os.__file__)))`;
 /** Large parts of the standard library that no sample needs. */
 const UNUSED = /^(test|site-packages|idlelib|ensurepip|config-.*|_tkinter.*|__pycache__)$/;
 
