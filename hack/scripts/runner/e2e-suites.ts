@@ -39,6 +39,8 @@ export interface E2eSuite {
    * own and measures nothing, so it can run beside other such suites.
    */
   readonly isNamespaced?: true;
+  /** The suite judges latencies under load, so the second lane must not run beside it. */
+  readonly needsAllCores?: true;
 }
 
 const ODGM = "workloads/odgm/main.ts";
@@ -309,6 +311,7 @@ const OTHERS: readonly E2eSuite[] = [
   {
     name: "goals",
     images: [...DATA, "fn-echo"],
+    needsAllCores: true,
     about: [
       "operators/oaas/goals",
       "operators/oaas/zero",

@@ -32,6 +32,10 @@ describe("the command line", () => {
     ]);
   });
 
+  it("runs every suite on a cluster for the step e2e", () => {
+    expect(parseOptions(ALL_STEPS, ["--only=e2e"], () => {}).steps).toEqual(["e2e-load", "e2e"]);
+  });
+
   it.each([
     ...["--only unit,e2e", "--only", "--only unit lint", "--fast"],
     ...["--all --changed", "--minutes 5", "--changed --minutes soon"],

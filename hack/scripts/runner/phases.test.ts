@@ -111,6 +111,7 @@ describe("the time budget", () => {
     { steps: { e2e: 100, "conformance-data": 40, integration: 30, "sim-s3": 30 }, seconds: 100 },
     { steps: { e2e: 20, "conformance-data": 30, integration: 60, "sim-s3": 10 }, seconds: 60 },
     { steps: { e2e: 100, "conformance-load": 50 }, seconds: 150 },
+    { steps: { "e2e-load": 100, "sim-odgm": 50 }, seconds: 150 },
     { steps: { lint: 50, conformance: 50, integration: 50 }, seconds: 150 },
   ])("fills both lanes, and keeps a group in one: $steps", ({ steps, seconds }) => {
     const all = Object.entries(steps).map(([step, time]) => suite(step, step, time));

@@ -15,9 +15,10 @@ export type Group = readonly string[];
 export const PHASES: readonly (readonly Group[])[] = [
   // These use every core and need nothing from the machine, so they run while needs are provided.
   [["unit", "simulation"]],
+  // These put real servers under load and judge their answers in time, so nothing runs beside them.
+  [["conformance-load", "e2e-load"]],
   [
-    // A test that puts real servers under load misses their deadlines beside a busy cluster.
-    ["e2e", "conformance-load"],
+    ["e2e"],
     [...STATIC_STEPS, "conformance", "integration", "docs"],
     ["conformance-data", "spec-edits"],
     ["sim-volume", "sim-odgm", "sim-calls", "sim-s3", "sim-operators"],
@@ -31,6 +32,7 @@ export const ALL_STEPS: readonly string[] = PHASES.flat(2);
 /** Names that released versions gave to steps, and the steps that have their suites. */
 export const STEP_ALIASES: ReadonlyMap<string, readonly string[]> = new Map([
   ["data-plane", ["conformance-data", "conformance-load"]],
+  ["e2e", ["e2e-load", "e2e"]],
   ["mutation", ["spec-edits"]],
   ["mutants", ["mutants-operators"]],
 ]);

@@ -75,7 +75,8 @@ export function listSuites(files: readonly string[], firstNewSeed: number): read
   return declareSuites(files, firstNewSeed).map((suite) => ({
     ...suite,
     seconds:
-      durations[suite.name]?.seconds ?? (suite.step === "e2e" ? NEW_E2E_SECONDS : NEW_SECONDS),
+      durations[suite.name]?.seconds ??
+      (suite.cluster === undefined ? NEW_SECONDS : NEW_E2E_SECONDS),
   }));
 }
 
@@ -158,7 +159,7 @@ function e2e(suite: E2eSuite): DeclaredSuite {
   const tier = SHORT_E2E.includes(suite) ? "regular" : "long";
   return {
     name: nameOf(file),
-    step: "e2e",
+    step: suite.needsAllCores === true ? "e2e-load" : "e2e",
     command: { kind: "jest", project: "e2e", file },
     tier: suite === SHORT_E2E[0] ? "quick" : tier,
     about: suite.about,
