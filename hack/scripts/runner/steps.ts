@@ -15,7 +15,7 @@ export type Group = readonly string[];
 export const PHASES: readonly (readonly Group[])[] = [
   // These use every core and need nothing from the machine, so they run while needs are provided.
   [["unit", "simulation"]],
-  // These put real servers under load and judge their answers in time, so nothing runs beside them.
+  // These fill both cores by themselves, and miss their deadlines beside a second lane.
   [["conformance-load", "e2e-load"]],
   [
     ["e2e"],

@@ -27,7 +27,7 @@ const GUARDS_DATA = /^test\/\w+\/(odgm|kv|ost|volumes?|mds|csi|s3|sdk)\//;
 
 /** A test file belongs to the first step that matches. */
 const FILE_STEPS = [
-  { step: "conformance-load", files: /^test\/conformance\/odgm\/program\/scale\./ },
+  { step: "conformance-load", files: /^test\/conformance\/.*\/(program\/scale|watches-many)\./ },
   { step: "conformance-data", files: /^test\/conformance\/(odgm|gateway|s3)\// },
   { step: "spec-edits", files: /^test\/conformance\/mutation\// },
   { step: "conformance", files: /^test\/conformance\// },
@@ -159,7 +159,7 @@ function e2e(suite: E2eSuite): DeclaredSuite {
   const tier = SHORT_E2E.includes(suite) ? "regular" : "long";
   return {
     name: nameOf(file),
-    step: suite.needsAllCores === true ? "e2e-load" : "e2e",
+    step: (suite.needsAllCores ?? suite.isNamespaced) === true ? "e2e-load" : "e2e",
     command: { kind: "jest", project: "e2e", file },
     tier: suite === SHORT_E2E[0] ? "quick" : tier,
     about: suite.about,
