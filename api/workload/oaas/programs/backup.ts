@@ -137,7 +137,7 @@ export type BackupJob =
        * backup is.
        */
       readonly at?: string;
-      /** RFC 3339: backups that were finished later are ignored, so that retries choose alike. */
+      /** RFC 3339: backups that were finished later are not chosen, so retries choose alike. */
       readonly finishedBy?: string;
       /**
        * Restricts the restore to backups of this history. If absent, the target must have only one.

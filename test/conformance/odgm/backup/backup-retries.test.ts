@@ -11,6 +11,8 @@ import { RestoreTarget } from "#workloads/odgm/backup/job/restore-target.ts";
 import { BackupBed } from "../support/backup-bed.ts";
 import { clearAll, scratch } from "../support/odgm-process.ts";
 
+const STAGING = { cluster: "another", namespace: "staging", name: "nightly" };
+
 let bed: BackupBed;
 
 const folder = () => ({ kind: "folder", path: join(scratch(), "backups") }) as const;
@@ -63,6 +65,31 @@ it("a schedule does not prune the backup of an unfinished restore", async () => 
   expect(await bed.run(target, job)).toEqual(held);
   expect(await bed.run(target, { keep: 1 })).toMatchObject({ kind: "done" });
   expect(readdirSync(target.path)).not.toContain(id);
+});
+
+it("a history still counts when its schedule has pruned it since the Job was created", async () => {
+  const target = folder();
+  await bed.run(target, { keep: 1, owner: STAGING });
+  const current = await bed.run(target, { keep: 1 });
+  const job = { restore: 5, replace: true, finishedBy: new Date().toISOString() };
+  expect(await bed.run(target, { keep: 1 })).toMatchObject({ kind: "done" });
+
+  expect(await bed.run(target, job)).toMatchObject({ refusal: "AmbiguousHistory" });
+  const history = current.kind === "done" ? (current.history ?? "") : "";
+  expect(await bed.run(target, { ...job, history })).toMatchObject({
+    refusal: "NotFound",
+    message: expect.stringContaining("finished after this restore began"),
+  });
+});
+
+it("a retry keeps its backup when another history begins", async () => {
+  const target = folder();
+  const held = await bed.run(target, { keep: 1 });
+  const job = { restore: 6, replace: true, finishedBy: new Date().toISOString() };
+  jest.spyOn(RestoreTarget.prototype, "begin").mockRejectedValueOnce(new Error("pod died"));
+  expect(await bed.run(target, job)).toEqual({ kind: "failed", message: "pod died" });
+  expect(await bed.run(target, { keep: 1, owner: STAGING })).toMatchObject({ kind: "done" });
+  expect(await bed.run(target, job)).toEqual(held);
 });
 
 it("a source that is read-only is restored from", async () => {

@@ -39,9 +39,8 @@ export interface Wish {
 }
 
 /** Chooses the backup to restore. Throws {@link RefusedError}. */
-export function chooseManifest(folders: Folders, wish: Wish): BackupManifest {
-  const { backups, unreadable } = finishedIn(folders, wish);
-  const { place, at } = wish;
+export function chooseManifest({ backups, unreadable }: Folders, wish: Wish): BackupManifest {
+  const { place, at, finishedBy } = wish;
   const newestOf = (all: readonly { readonly id: string }[]): string | undefined =>
     chooseBackup(
       all.map(({ id }) => id),
@@ -54,13 +53,24 @@ export function chooseManifest(folders: Folders, wish: Wish): BackupManifest {
     const text = `${place} has backups of ${histories} histories; set spec.history to one of`;
     throw new RefusedError("AmbiguousHistory", `${text}: ${describeHistories(begun)}`);
   }
-  const id = newestOf([...begun, ...unreadable]);
+  // A backup that is newer than the Job is never chosen, but its history has counted above: it
+  // may have pruned all the others of that history.
+  const limitMs = finishedBy === undefined ? Infinity : Date.parse(finishedBy);
+  const isLater = (ms: number | undefined): boolean => (ms ?? 0) > limitMs;
+  const id = newestOf([
+    ...begun.filter(({ finishedAt }) => !isLater(Date.parse(finishedAt))),
+    ...unreadable.filter((one) => !isLater(timeOfId(one.id))),
+  ]);
   const chosen = begun.find((backup) => backup.id === id);
   if (chosen !== undefined) return chosen;
   const problem = unreadable.find((one) => one.id === id)?.problem;
   if (problem !== undefined) {
     const text = `${place}: ${MANIFEST_NAME} of backup ${id} cannot be used: ${problem}`;
     throw new RefusedError("Invalid", `${text}; spec.at chooses an older backup`);
+  }
+  if (begun.length > 0) {
+    const text = `${place} has only backups that were finished after this restore began`;
+    throw new RefusedError("NotFound", `${text}; create the OdgmRestore again to use the newest`);
   }
   const [oldest] = candidates.map((backup) => backup.id).toSorted();
   const has = oldest === undefined ? "it has none at all" : `the oldest is ${oldest}`;
@@ -93,17 +103,6 @@ export function checkDistinct(manifest: BackupManifest, wanted: readonly Wanted[
     const fix = "name only one of them, in spec.collections";
     throw new RefusedError("Invalid", `${text} ${one.name}; ${fix}`);
   }
-}
-
-/** Leaves out the backups that have appeared since the Job was created. */
-function finishedIn(folders: Folders, { finishedBy }: Wish): Folders {
-  if (finishedBy === undefined) return folders;
-  const isLater = (ms: number | undefined): boolean => (ms ?? 0) > Date.parse(finishedBy);
-  return {
-    ...folders,
-    backups: folders.backups.filter(({ finishedAt }) => !isLater(Date.parse(finishedAt))),
-    unreadable: folders.unreadable.filter(({ id }) => !isLater(timeOfId(id))),
-  };
 }
 
 /** The backups of the chosen history, or of all histories that have one of the collections. */

@@ -1,7 +1,8 @@
 // A restore puts a hold on the backup that it reads: a file in the backup's folder that tells every
 // schedule, also one of another namespace or cluster, not to prune it.
 import { errorMessage, type Logger } from "#api/base/index.ts";
-import { idOf, timeOfId } from "#workloads/core/grid/backup/index.ts";
+import type { BackupManifest } from "#workloads/core/grid/backup/index.ts";
+import { byHistory, idOf, timeOfId } from "#workloads/core/grid/backup/index.ts";
 
 import { textChunks, type BackupStore } from "./store.ts";
 
@@ -31,14 +32,29 @@ export async function hold({ store, restore, nowMs, log }: Holder, backup: strin
 }
 
 /** Removes the holds of all attempts of this restore. */
-export async function release({ store, restore, log }: Holder, backup: string): Promise<void> {
+export async function release(holder: Holder, backup: string): Promise<void> {
+  const { store, log } = holder;
   try {
-    for (const name of await store.files(backup)) {
-      if (HOLD_NAME.exec(name)?.[1] === `${restore}`) await store.removeFile(`${backup}/${name}`);
-    }
+    for (const name of await holdsOf(holder, backup)) await store.removeFile(`${backup}/${name}`);
   } catch (cause: unknown) {
     log.warn("the hold stays until it expires", { backup, reason: errorMessage(cause) });
   }
+}
+
+/** The history of the backup that an earlier attempt of this restore has chosen. */
+export async function heldHistory(
+  holder: Holder,
+  backups: readonly BackupManifest[],
+): Promise<string | undefined> {
+  for (const [history, all] of byHistory(backups)) {
+    for (const { id } of all) if ((await holdsOf(holder, id)).length > 0) return history;
+  }
+  return undefined;
+}
+
+async function holdsOf({ store, restore }: Holder, backup: string): Promise<readonly string[]> {
+  const names = await store.files(backup);
+  return names.filter((name) => HOLD_NAME.exec(name)?.[1] === `${restore}`);
 }
 
 /** Whether a restore holds the backup. */

@@ -18,7 +18,7 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { checkDistinct, chooseCollection, chooseManifest, RefusedError } from "./choice.ts";
 import { readFolders } from "./folders.ts";
-import { hold, release, type Holder } from "./holds.ts";
+import { heldHistory, hold, release, type Holder } from "./holds.ts";
 import { holdClock } from "./job-clock.ts";
 import { findLaterErasures, readMarkers, type ChosenBackup } from "./later-erasures.ts";
 import type { Members } from "./members.ts";
@@ -56,7 +56,8 @@ export async function runRestore(run: RestoreRun): Promise<JobReport & { readonl
   const { store, log } = run;
   const folders = await readFolders(store);
   log.info("backups found", { histories: describeHistories(folders.backups, Infinity) });
-  const manifest = chooseManifest(folders, { ...run, place: store.place });
+  const history = run.history ?? (await heldHistory(run, folders.backups));
+  const manifest = chooseManifest(folders, { ...run, history, place: store.place });
   checkDistinct(manifest, run.collections);
   await hold({ ...run, nowMs: await holdClock(run) }, manifest.id);
   try {
