@@ -1,5 +1,6 @@
-// Goals with a real Prometheus. Each test has a class of its own, and they run side by side. Only
-// the first has much load, so its three scenarios run in turn.
+// Goals with a real Prometheus. Each test has a class of its own. The first one judges latencies,
+// so it runs alone: on two cores, the starting pods of other tests would delay its calls. The
+// others run side by side.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -83,37 +84,38 @@ async function stepBeyondGoal(subject: Subject) {
   return figures;
 }
 
-scenario(
-  "the goal is served at once, and a higher load within seconds, also without Prometheus",
-  "steps",
-  RESERVED,
-  async (subject) => {
-    await reserve(subject);
-    const atGoal = await stepToGoal(subject);
+async function takeSteps(subject: Subject): Promise<void> {
+  await reserve(subject);
+  const atGoal = await stepToGoal(subject);
+  await calmDown(subject);
+  const beyond = [await stepBeyondGoal(subject)];
+  const start = subject.seconds;
+  const before = subject.now.minimum;
+  await subject.prometheus.away(async () => {
     await calmDown(subject);
-    const beyond = [await stepBeyondGoal(subject)];
-    const start = subject.seconds;
-    const before = subject.now.minimum;
-    await subject.prometheus.away(async () => {
-      await calmDown(subject);
-      const told = () => condition(subject.runtime, "NfrObserved");
-      await subject.until("Unreachable", 150, () => told()?.reason === "Unreachable");
-      expect(told()?.message).toContain(subject.prometheus.url);
-      expect(condition(subject.runtime, "NfrMet")?.status).toBe("Unknown");
-      expect(subject.is("Ready")).toBe(true);
-      beyond.push(await stepBeyondGoal(subject));
-    });
+    const told = () => condition(subject.runtime, "NfrObserved");
+    await subject.until("Unreachable", 150, () => told()?.reason === "Unreachable");
+    expect(told()?.message).toContain(subject.prometheus.url);
+    expect(condition(subject.runtime, "NfrMet")?.status).toBe("Unknown");
+    expect(subject.is("Ready")).toBe(true);
+    beyond.push(await stepBeyondGoal(subject));
+  });
 
-    expect(atGoal.failures).toEqual({});
-    expect(atGoal.late / atGoal.calls).toBeLessThan(0.01);
-    expect(before).toBeGreaterThanOrEqual(2);
-    expect(subject.since(start, "minimum")).toEqual([before]);
-    for (const { from, to, recoverySeconds, failed } of beyond) {
-      expect(to).toBeGreaterThan(from);
-      expect(recoverySeconds).toBeLessThanOrEqual(20);
-      expect(failed).toBeLessThan(500);
-    }
-  },
+  expect(atGoal.failures).toEqual({});
+  expect(atGoal.late / atGoal.calls).toBeLessThan(0.01);
+  expect(before).toBeGreaterThanOrEqual(2);
+  expect(subject.since(start, "minimum")).toEqual([before]);
+  for (const { from, to, recoverySeconds, failed } of beyond) {
+    expect(to).toBeGreaterThan(from);
+    expect(recoverySeconds).toBeLessThanOrEqual(20);
+    expect(failed).toBeLessThan(500);
+  }
+}
+
+it(
+  "the goal is served at once, and a higher load within seconds, also without Prometheus",
+  () => Subject.run(world, "goals-steps", RESERVED, takeSteps),
+  DEADLINE_MS,
 );
 
 // A low maximum spares the other scenarios the start of ten pods.
