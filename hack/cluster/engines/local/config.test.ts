@@ -115,9 +115,9 @@ test("pods get addresses of their node's network without masquerade", () => {
   });
 });
 
-test("DNS forwards only if the host has a name server", () => {
-  expect(corefile(layout, { forward: true })).toContain("forward . /etc/resolv.conf");
-  expect(corefile(layout, { forward: false })).not.toContain("forward");
+test("DNS denies names outside the cluster, and asks no other server", () => {
+  expect(corefile(layout)).toMatch(/^\.:53 \{[^}]*rcode NXDOMAIN/m);
+  expect(corefile(layout)).not.toContain("forward");
 });
 
 test("disks: local volumes and raw ones, each formatted once and mounted at every boot", () => {

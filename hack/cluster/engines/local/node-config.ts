@@ -211,11 +211,12 @@ export function kubeProxyConfig(layout: ClusterLayout, node: NodeLayout): string
 }
 
 /**
- * The configuration of CoreDNS, a host process. It forwards external names to the host's servers.
+ * The configuration of CoreDNS, a host process. Names outside the cluster do not exist: pods cannot
+ * reach them, and forwarding would send every failed lookup of a missing pod to the host's servers.
  */
-export function corefile(layout: ClusterLayout, options: { readonly forward: boolean }): string {
+export function corefile(layout: ClusterLayout): string {
   const lines = [
-    ".:53 {",
+    "cluster.local:53 in-addr.arpa:53 {",
     `    bind ${layout.bridgeAddress}`,
     "    errors",
     `    ready ${layout.loopbackAddress}:8181`,
@@ -223,7 +224,12 @@ export function corefile(layout: ClusterLayout, options: { readonly forward: boo
     `        kubeconfig ${layout.pkiFolder}/coredns.kubeconfig oaas-${layout.name}`,
     "        ttl 5",
     "    }",
-    ...(options.forward ? ["    forward . /etc/resolv.conf"] : []),
+    "}",
+    ".:53 {",
+    `    bind ${layout.bridgeAddress}`,
+    "    template ANY ANY {",
+    "        rcode NXDOMAIN",
+    "    }",
     "}",
   ];
   return `${lines.join("\n")}\n`;

@@ -1,5 +1,5 @@
 // Operations on all nodes of a cluster at `up` and `down`, and the controls of single nodes.
-import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { binaries, type Binaries } from "../../build/binaries.ts";
@@ -206,8 +206,7 @@ async function waitReady(context: NodeContext, sinceMs: number): Promise<void> {
 /** Starts the DNS server and waits until it answers. */
 export async function startDns(layout: ClusterLayout, programs: Binaries): Promise<void> {
   const path = join(layout.folder, "Corefile");
-  const resolv = existsSync("/etc/resolv.conf") ? readFileSync("/etc/resolv.conf", "utf8") : "";
-  writeFileSync(path, corefile(layout, { forward: /^nameserver\s/m.test(resolv) }));
+  writeFileSync(path, corefile(layout));
   const argv = [programs.path("coredns"), "-conf", path];
   const record = await startDaemon(layout, { name: "coredns", argv });
   await waitFor(
