@@ -8,13 +8,12 @@ import { RUNNER_NODE_MAJOR } from "#api/workload/oaas/programs/runner.ts";
 
 import { NATIVE_PACKAGE_NAMES } from "./native-packages.ts";
 
-/** Defines the globals that CommonJS packages expect and ECMAScript modules lack. */
-const BANNER = [
-  'import { createRequire as __createRequire } from "node:module";',
-  "const require = __createRequire(import.meta.url);",
-  "const __filename = import.meta.filename;",
-  "const __dirname = import.meta.dirname;",
-].join("\n");
+/**
+ * Defines `require`, which CommonJS packages expect and ECMAScript modules lack. It must declare no
+ * other name, because esbuild does not rename a package's variables to avoid those of a banner.
+ */
+const BANNER =
+  'const require = process.getBuiltinModule("node:module").createRequire(import.meta.url);';
 
 /** The files of this folder that every program gets ahead of its own code. */
 const INJECTED = ["early-sigterm.ts", "fast-globals.ts"];
@@ -44,7 +43,7 @@ const otlpGrpc: Plugin = {
   setup(build) {
     build.onLoad({ filter: /otlp-grpc-exporter-base.*\.mjs$/ }, async ({ path }) => ({
       contents: (await readFile(path, "utf8")).replaceAll(
-        /(?:__require|import)(?=\("@grpc\/grpc-js"\))/g,
+        /(?:\([^()]*__require\(\)\)|import)(?=\("@grpc\/grpc-js"\))/g,
         "require",
       ),
     }));
@@ -67,6 +66,7 @@ export const PROGRAM_OPTIONS = {
   charset: "ascii",
   legalComments: "eof",
   banner: { js: BANNER },
+  define: { __dirname: "import.meta.dirname", __filename: "import.meta.filename" },
   inject: INJECTED,
   plugins: [injected, otlpGrpc],
   external: [...NATIVE_PACKAGE_NAMES],
