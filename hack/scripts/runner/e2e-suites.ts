@@ -39,7 +39,7 @@ export interface E2eSuite {
    * own and measures nothing, so it can run beside other such suites.
    */
   readonly isNamespaced?: true;
-  /** The suite judges latencies under load, so the second lane must not run beside it. */
+  /** The suite judges latencies or probes under load, so no second lane may run beside it. */
   readonly needsAllCores?: true;
 }
 
@@ -337,6 +337,7 @@ const OTHERS: readonly E2eSuite[] = [
     images: CODE,
     about: [...OPERATOR, ...GRID, "config/optional/relay", "docs/guides/sites.md"],
     cluster: "own",
+    needsAllCores: true,
   },
   {
     name: "velero",
