@@ -1,7 +1,7 @@
 // Tests that the real programs export every metric that a rule, an alert or a dashboard of
 // config/monitoring uses. The programs are a gateway, members of a Raft and of an Mst class, a
-// storage target, an S3 gateway and the scheduler of snapshots in this process, and both operators
-// on an API server.
+// storage target, and both operators on an API server. An S3 gateway, the scheduler of snapshots
+// and the counter of shed calls, which has a value only after an overload, run in this process.
 import { join } from "node:path";
 
 import { ListBucketsCommand } from "@aws-sdk/client-s3";
@@ -24,6 +24,8 @@ import { SnapshotScheduler } from "#workloads/csi-driver/controller/snapshot-sch
 import { SnapshotApi } from "#workloads/csi-driver/testing/snapshot-api.ts";
 import type { GrpcServer } from "#workloads/platform/index.ts";
 import { addService, GrpcFailure, startGrpcServer, status } from "#workloads/platform/index.ts";
+import { silentLogger } from "#workloads/platform/log/index.ts";
+import { ShedCalls } from "#workloads/platform/metrics/index.ts";
 import { recordBackups } from "#workloads/s3/sweeper/index.ts";
 import { MemoryIndex } from "#workloads/s3/testing/memory-index.ts";
 
@@ -38,7 +40,7 @@ import { waitingAuthority } from "./waiting-authority.ts";
 jest.setTimeout(180_000);
 
 const folders = new Scratch();
-const ofSchedules = new Registry();
+const ownMetrics = new Registry();
 let world: World;
 let gateway: GatewayProgram;
 let crashing: GrpcServer;
@@ -96,7 +98,13 @@ beforeAll(async () => {
   await s3.s3.send(new ListBucketsCommand());
   const claims = new SnapshotApi();
   claims.addClaim("data", { "rawstor.io/snapshot-schedule": "@daily" });
-  await new SnapshotScheduler(claims.kube, ofSchedules).pass();
+  await new SnapshotScheduler(claims.kube, ownMetrics).pass();
+  new ShedCalls(ownMetrics, { monotonicMs: () => 0 }).count(
+    "shop",
+    COLLECTION,
+    "add",
+    silentLogger,
+  );
   // Start these one after the other, because the CPU is the bottleneck here.
   world = await World.open("production");
   await world.apply(...(await waitingAuthority()));
@@ -151,7 +159,7 @@ async function exported(): Promise<ReadonlySet<string>> {
   const texts = await Promise.all(
     [...pages.values()].map(async (url) => (await fetch(url)).text()),
   );
-  texts.push(await s3.metrics.registry.metrics(), await ofSchedules.metrics());
+  texts.push(await s3.metrics.registry.metrics(), await ownMetrics.metrics());
   const lines = texts.flatMap((text) => text.split("\n").filter((line) => /^[a-z]/.test(line)));
   return new Set(lines.map((line) => line.replace(/[{ ].*/, "")));
 }
