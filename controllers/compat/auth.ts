@@ -2,6 +2,8 @@ import { Agent, type RequestOptions } from "node:https";
 
 import type { KubeConfig } from "@kubernetes/client-node";
 
+import { withCheckedServerName } from "#controllers/runtime/client/server-name.ts";
+
 /** The credentials to put on a request. */
 export interface RequestAuth {
   /** Value of the Authorization header for a token. */
@@ -42,7 +44,10 @@ export class AuthSource {
     const fingerprint = JSON.stringify(tls);
     if (this.#held?.fingerprint !== fingerprint) {
       // Requests in flight finish on the old agent, which is then garbage collected.
-      this.#held = { fingerprint, agent: new Agent({ keepAlive: true, ...tls }) };
+      this.#held = {
+        fingerprint,
+        agent: new Agent({ keepAlive: true, ...withCheckedServerName(tls) }),
+      };
     }
     return this.#held.agent;
   }

@@ -3,6 +3,8 @@ import type { AgentOptions, RequestOptions } from "node:https";
 import { KubeConfig, type RequestContext } from "@kubernetes/client-node";
 import { Agent, type buildConnector } from "undici";
 
+import { withCheckedServerName } from "#controllers/runtime/client/server-name.ts";
+
 /**
  * client-node's KubeConfig, for the API clients that operators make of it. The original opens a
  * connection of its own for every request wherever a CA or a certificate is given, which is a TLS
@@ -36,10 +38,11 @@ export class SharingKubeConfig extends KubeConfig {
     if (this.#shared?.fingerprint !== fingerprint) {
       // Requests in flight finish on the old dispatcher. An error while closing it is harmless.
       this.#shared?.dispatcher.close().catch(() => undefined);
+      const checked = withCheckedServerName(connect);
       // Connections are unlimited, because some requests may be watches, which never end. The cast
       // is needed because client-node's type allows `undefined` where undici's requires absence.
       // oxlint-disable-next-line typescript/no-unnecessary-type-assertion -- for TypeScript 5.9
-      const dispatcher = new Agent({ connect: connect as buildConnector.BuildOptions });
+      const dispatcher = new Agent({ connect: checked as buildConnector.BuildOptions });
       this.#shared = { fingerprint, dispatcher };
     }
     return this.#shared.dispatcher;

@@ -4,6 +4,7 @@ import { Etcd3, Range, type KVClient } from "etcd3";
 
 import { errorMessage } from "#api/base/index.ts";
 import { STORED_FOLDERS, type StoredRecord } from "#api/convert/index.ts";
+import { allowAddressesAsServerNames } from "#workloads/platform/tls/index.ts";
 
 import type { EtcdSettings } from "./etcd-settings.ts";
 import { textOf } from "./text.ts";
@@ -38,6 +39,7 @@ export interface EtcdSnapshot {
 /** Connects, reads all records and disconnects. Throws an Error whose message is for the user. */
 export async function readEtcd(settings: EtcdSettings): Promise<EtcdSnapshot> {
   const { url, prefix, timeoutSeconds, access } = settings;
+  allowAddressesAsServerNames();
   const client = new Etcd3({
     hosts: url,
     ...access,

@@ -14,6 +14,7 @@ import { errorMessage, yamlSafeJson } from "#api/base/index.ts";
 import { traceHeaders } from "../base/tracing.ts";
 import type { Access, Credentials } from "./credentials.ts";
 import { TransportError } from "./errors.ts";
+import { withCheckedServerName } from "./server-name.ts";
 import { exchange, stream, whole, type Exchanged, type StopSignal } from "./exchange.ts";
 import { LineDecoder } from "./line-decoder.ts";
 import type { ApiRequest, ApiResponse, Transport, WatchLine, WatchResponse } from "./transport.ts";
@@ -157,7 +158,7 @@ export class UndiciTransport implements Transport {
   #open(fingerprint: string, access: Access): Connections {
     const { ca, cert, key, ...names } = access.tls;
     const connect = {
-      ...names,
+      ...withCheckedServerName(names),
       // Share one context among all connections: parsing certificates costs as much as a handshake.
       secureContext: createSecureContext({
         ...(ca === undefined ? {} : { ca }),

@@ -2,12 +2,14 @@
 // connection failure gives the same kind of error. The server is a simple one of our own.
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
 import type { Credentials } from "#controllers/runtime/client/credentials.ts";
 import { UndiciTransport } from "#controllers/runtime/client/undici-transport.ts";
+import { loopbackCertificate } from "#test/support/loopback-certificate.ts";
 
 interface Rig {
   readonly transport: UndiciTransport;
@@ -56,6 +58,21 @@ function json(response: ServerResponse, status: number, body: unknown, headers =
 }
 
 const get = { method: "GET", path: "/api/v1/pods" } as const;
+
+it.each([
+  ["127.0.0.1", /^200$/],
+  ["127.0.0.2", /altnames/],
+])("checks the certificate against a tls-server-name of %s", async (servername, outcome) => {
+  const { cert, key } = await loopbackCertificate();
+  const server = createTlsServer({ cert, key }, (_request, response) => json(response, 200, {}));
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const { port } = server.address() as AddressInfo;
+  const access = { server: `https://127.0.0.1:${port}`, tls: { ca: cert, servername } };
+  const credentials = { current: () => Promise.resolve(access), invalidate: () => undefined };
+  const transport = new UndiciTransport({ credentials, userAgent: "test" });
+  open.push({ server, transport });
+  expect(await transport.request(get).then(({ status }) => `${status}`, String)).toMatch(outcome);
+});
 
 describe("calls", () => {
   it("share a few connections", async () => {

@@ -13,3 +13,4 @@ export {
   TlsFolder,
 } from "./folder.ts";
 export type { TlsFolderOptions, TlsMaterial } from "./folder.ts";
+export { allowAddressesAsServerNames } from "./address-names.ts";

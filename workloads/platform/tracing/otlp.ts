@@ -32,6 +32,7 @@ import {
   renderTraceParent,
 } from "#workloads/core/grid/call-metadata/traceparent.ts";
 
+import { allowAddressesAsServerNames } from "../tls/index.ts";
 import type { OpenSpan, SpanStart, Tracer } from "./spans.ts";
 
 /** Callers choose ids and names, so each text of a span is cut to this length. */
@@ -55,6 +56,7 @@ export interface SpanExport {
 
 /** Starts the export. It connects with the first batch. */
 export async function openExport(config: TracingConfig, log: Logger): Promise<SpanExport> {
+  if (config.protocol === "grpc") allowAddressesAsServerNames();
   const { OTLPTraceExporter } = await EXPORTERS[config.protocol]();
   const exporter = withOutageLog(new OTLPTraceExporter({ url: config.url }), log);
   const own = resourceFromAttributes({ "host.name": hostname(), ...config.resource });
