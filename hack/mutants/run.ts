@@ -70,6 +70,8 @@ export async function runTests(options: {
   await rm(path, { force: true });
   const usual = jestArguments(projects, [
     `--maxWorkers=${workers}`,
+    // A test that a mutant fails skips its own cleanup, so open sockets would keep Jest alive.
+    "--forceExit",
     ...["--silent", "--json", `--outputFile=${path}`],
     ...["--testNamePattern", `^(${names.join("|")})$`],
     ...["--runTestsByPath", ...files],
