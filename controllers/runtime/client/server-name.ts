@@ -4,8 +4,8 @@ import { checkServerIdentity, type ConnectionOptions } from "node:tls";
 type Identity = Pick<ConnectionOptions, "servername" | "checkServerIdentity">;
 
 /**
- * A kubeconfig's `tls-server-name` may be an IP address, which Node refuses to send. Returns options
- * that only check the certificate against such a name. Others stay as they are.
+ * A kubeconfig's `tls-server-name` may be an IP address, which Node refuses to send. Returns
+ * options that only check the certificate against such a name. Others stay as they are.
  */
 export function withCheckedServerName<T extends Identity>(options: T): T {
   const { servername = "" } = options;
