@@ -14,9 +14,9 @@ import { errorMessage, yamlSafeJson } from "#api/base/index.ts";
 import { traceHeaders } from "../base/tracing.ts";
 import type { Access, Credentials } from "./credentials.ts";
 import { TransportError } from "./errors.ts";
-import { withCheckedServerName } from "./server-name.ts";
 import { exchange, stream, whole, type Exchanged, type StopSignal } from "./exchange.ts";
 import { LineDecoder } from "./line-decoder.ts";
+import { withCheckedServerName } from "./server-name.ts";
 import type { ApiRequest, ApiResponse, Transport, WatchLine, WatchResponse } from "./transport.ts";
 
 /** Settings of real connections. */

@@ -1,6 +1,6 @@
 // Exports spans with the OpenTelemetry SDK. No other file of the data plane imports it, and this
-// one is loaded only if tracing is on. Nothing is registered globally, so a function may run
-// an SDK of its own. No resource detector runs.
+// one is loaded only if tracing is on. The SDK is not registered globally, so a function may run
+// one of its own. No resource detector runs. The export over gRPC wraps `tls.connect`.
 //
 // Calls never wait for the collector: ended spans enter a bounded queue, from which one batch at a
 // time is exported. A full queue drops new spans, and a batch that fails is dropped too.
