@@ -95,6 +95,7 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
     images: [...FUNCTIONS, ...CODE, ...TARGETS],
     about: ["config/operators", "docs/guides/upgrade.md"],
     cluster: "own",
+    needsAllCores: true,
   },
   {
     name: "growth",
