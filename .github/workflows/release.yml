@@ -21,10 +21,15 @@ jobs:
 
   test:
     needs: version
+    # On one machine, the whole set can exceed GitHub's limit of six hours for a job.
+    strategy:
+      matrix:
+        shard: [1, 2, 3, 4]
     uses: ./.github/workflows/suites.yml
     with:
-      options: --all --fresh
-      minutes: 360
+      options: --all --fresh --shard ${{ matrix.shard }}/4
+      minutes: 150
+      label: shard-${{ matrix.shard }}
 
   images:
     needs: test
