@@ -58,6 +58,7 @@ const CLASSES = { Basic: "quickstart.Counter", Raft: "kept.Agreed", Mst: "kept.M
 const EARLY = [CLASSES.Raft, CLASSES.Mst, "north.Account"];
 const DEFERRED = [CLASSES.Basic, "south.Account", "east.Account"];
 const DEFER = "--defer-new-formats";
+const CONTAINER = ["spec", "template", "spec", "containers", 0];
 const TARGET = { name: "one", nodeName: "node-1", path: "/var/lib/rawstor/disks/disk-1" };
 const OST_OBJECT = "0190aaaa-bbbb-7ccc-8ddd-000000000001" as ObjectId;
 const BYTES = Buffer.from(Array.from({ length: 100_000 }, (_, at) => (at * 31) % 251));
@@ -136,11 +137,20 @@ async function rolledOut(manifests: string): Promise<void> {
 /** The manifests with these further flags of the operator. */
 function withFlags(manifests: string, flags: readonly string[]): string {
   const documents = parseAllDocuments(manifests);
-  const container = ["spec", "template", "spec", "containers", 0];
   const operator = documents.find((one) =>
-    String(one.getIn([...container, "image"])).includes("/operator-oaas:"),
+    String(one.getIn([...CONTAINER, "image"])).includes("/operator-oaas:"),
   );
-  for (const flag of flags) operator?.addIn([...container, "args"], flag);
+  for (const flag of flags) operator?.addIn([...CONTAINER, "args"], flag);
+  return documents.map((one) => one.toString({ directives: true })).join("");
+}
+
+/** Former releases request so little CPU for the operators that these starve on a busy node. */
+function withOperatorCpu(manifests: string): string {
+  const documents = parseAllDocuments(manifests);
+  for (const one of documents) {
+    if (String(one.getIn([...CONTAINER, "image"])).includes("/operator-"))
+      one.setIn([...CONTAINER, "resources", "requests", "cpu"], "100m");
+  }
   return documents.map((one) => one.toString({ directives: true })).join("");
 }
 
@@ -148,7 +158,7 @@ async function installFormer(flags: readonly string[]): Promise<void> {
   await apply(await kustomize(former.root, "crds"));
   await waitForCrds(cluster);
   const rendered = await kustomize(former.root, "config/overlays/production");
-  const manifests = withFlags(substituteImages(rendered, former.images), flags);
+  const manifests = withFlags(withOperatorCpu(substituteImages(rendered, former.images)), flags);
   await apply(manifests);
   await rolledOut(manifests);
 }

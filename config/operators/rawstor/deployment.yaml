@@ -87,7 +87,9 @@ spec:
             timeoutSeconds: 5
           resources:
             requests:
-              cpu: 20m
+              # A busy node divides its CPU by the requests. With less than its workloads have,
+              # the operator fails its probes just when it is needed.
+              cpu: 100m
               memory: 128Mi
             limits:
               memory: 512Mi
