@@ -3,7 +3,10 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { describe, expect, it } from "@jest/globals";
-import { parseAllDocuments } from "yaml";
+import { parseAllDocuments, parseDocument } from "yaml";
+
+import { parseQuantity } from "#api/meta/index.ts";
+import { ODGM_REQUESTS } from "#api/workload/oaas/programs/odgm-sizing.ts";
 
 import { configProblems, type Manifest } from "./config-lint.ts";
 import { repositoryRoot } from "./generator.ts";
@@ -43,6 +46,15 @@ it("config/ breaks no rule", () => {
   expect(configProblems(manifests).filter((problem) => !ROOT_OF_NODE.test(problem))).toEqual([
     CALLER,
   ]);
+});
+
+it.each(["oaas", "rawstor"])("a busy node gives operator %s more CPU than a data pod", (name) => {
+  const text = readFileSync(join(folder, "operators", name, "deployment.yaml"), "utf8");
+  const path = ["spec", "template", "spec", "containers", 0, "resources", "requests", "cpu"];
+  const [operator, data] = [parseDocument(text).getIn(path), ODGM_REQUESTS.cpu].map((cpu) =>
+    Number(parseQuantity(String(cpu))?.nano),
+  );
+  expect(operator).toBeGreaterThan(Number(data));
 });
 
 it("the aggregated roles show the kinds, and let editors create the namespaced ones", () => {
