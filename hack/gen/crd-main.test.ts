@@ -69,8 +69,9 @@ describe("npm run crd", () => {
     const types = join(out, "types.ts");
     writeFileSync(types, readFileSync(join(rows, "null-union.ts"), "utf8"));
     const compile = ["--types", types, "--out", out, "--tsconfig", tsconfig];
-    const strict = JSON.stringify({ compilerOptions: { strict: true, composite: true } });
-    writeFileSync(tsconfig, strict);
+    // Checking the compiler's own declarations would take many seconds.
+    const compilerOptions = { strict: true, composite: true, skipLibCheck: true };
+    writeFileSync(tsconfig, JSON.stringify({ compilerOptions }));
     expect(await crdCommand(compile)).toMatchObject({
       code: 1,
       out: expect.stringContaining("types.ts:13: spec.text: null is discouraged"),

@@ -15,6 +15,9 @@ interface Probe {
   readonly text: string;
 }
 
+/** The files of each project are parsed once for all its probes, because that takes seconds. */
+const parsed = new Map<string, ts.SourceFile | undefined>();
+
 /** Error codes in the probe, and errors about the project that name it. */
 function errorsOf({ project, path, text }: Probe): readonly string[] {
   const probePath = join(ROOT, path);
@@ -28,7 +31,9 @@ function errorsOf({ project, path, text }: Probe): readonly string[] {
   host.getSourceFile = (file, options, ...rest) =>
     file === probePath
       ? ts.createSourceFile(file, text, options, true)
-      : getSourceFile.call(host, file, options, ...rest);
+      : parsed.getOrInsertComputed(`${project} ${file}`, () =>
+          getSourceFile.call(host, file, options, ...rest),
+        );
   const program = ts.createProgram({
     rootNames: config.fileNames,
     options: config.options,
