@@ -110,6 +110,7 @@ describe("the time budget", () => {
     { steps: { "conformance-data": 100, integration: 90 }, seconds: 100 },
     { steps: { e2e: 100, "conformance-data": 40, integration: 30, "sim-s3": 30 }, seconds: 100 },
     { steps: { e2e: 20, "conformance-data": 30, integration: 60, "sim-s3": 10 }, seconds: 60 },
+    { steps: { e2e: 20, "sim-odgm": 40, "sim-calls": 60 }, seconds: 60 },
     { steps: { e2e: 100, "conformance-load": 50 }, seconds: 150 },
     { steps: { "e2e-load": 100, "sim-odgm": 50 }, seconds: 150 },
     { steps: { lint: 50, conformance: 50, integration: 50 }, seconds: 150 },

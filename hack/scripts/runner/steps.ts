@@ -21,7 +21,7 @@ export const PHASES: readonly (readonly Group[])[] = [
     ["e2e"],
     [...STATIC_STEPS, "conformance", "integration", "docs"],
     ["conformance-data", "spec-edits"],
-    ["sim-volume", "sim-odgm", "sim-calls", "sim-s3", "sim-operators"],
+    ...["sim-volume", "sim-odgm", "sim-calls", "sim-s3", "sim-operators"].map((step) => [step]),
     ["mutants-volume", "mutants-odgm", "mutants-calls", "mutants-operators"],
   ],
 ];
