@@ -1,7 +1,7 @@
 // The shop of examples/, deployed with `oaas deploy` and used through oaas/client while its pods
 // are killed, and a bank in two packages whose sum must not change meanwhile.
 //
-// Other suites run beside this one. Every call names its namespace, because they have a package
+// Other suites share the cluster. Every call names its namespace, because they have a package
 // "shop" too. An Issuer has no namespace, so none of them may declare one named "login".
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 

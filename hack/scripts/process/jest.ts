@@ -21,16 +21,11 @@ const TEST_TIMEOUT_MS: Readonly<Record<JestProject, number>> = {
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 
-/**
- * The command line of Node for these projects, without the path of Node itself. Jest runs `atOnce`
- * files of a serial project at the same time. The test runner raises it for namespaced e2e suites.
- */
+/** The command line of Node for these projects, without the path of Node itself. */
 export function jestArguments(
   projects: readonly JestProject[],
   args: readonly string[],
-  atOnce = 1,
 ): readonly string[] {
-  const serial = atOnce === 1 ? "--runInBand" : `--maxWorkers=${atOnce}`;
   const isGolden = args.includes("--golden");
   const isSerial = projects.some((project) => SERIAL.includes(project));
   const timeoutMs = Math.max(...projects.map((project) => TEST_TIMEOUT_MS[project]));
@@ -41,7 +36,7 @@ export function jestArguments(
     ...projects,
     ...(isGolden ? ["--ci=false", "--updateSnapshot"] : ["--ci"]),
     // By default Jest leaves one core free, which is half of a small machine.
-    isSerial ? serial : "--maxWorkers=100%",
+    isSerial ? "--runInBand" : "--maxWorkers=100%",
     `--testTimeout=${timeoutMs}`,
     ...args.filter((arg) => arg !== "--golden"),
   ];

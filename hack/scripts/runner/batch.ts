@@ -4,7 +4,6 @@ import { join } from "node:path";
 
 import { jestArguments, type JestProject } from "../process/jest.ts";
 import { runNode, type RunOptions } from "../process/run-node.ts";
-import { SIDE_BY_SIDE } from "./schedule.ts";
 import type { Suite } from "./suite.ts";
 import { tallyCheck, tallyJest, type Counts } from "./tally.ts";
 import { ROOT } from "./tree.ts";
@@ -79,7 +78,7 @@ async function runJestFiles(
   options: RunOptions,
   onFile: (verdict: FileVerdict) => void,
 ): Promise<Counts> {
-  const [{ name, step, isNamespaced }] = suites;
+  const [{ name, step }] = suites;
   const stem = join(REPORTS, name.replaceAll("/", "-"));
   const [path, verdictsPath] = [`${stem}.json`, `${stem}.verdicts`];
   mkdirSync(REPORTS, { recursive: true });
@@ -87,9 +86,8 @@ async function runJestFiles(
   const files = suites.flatMap((suite) => fileOf(suite) ?? []);
   const paths = files.length === 0 ? [] : ["--runTestsByPath", ...files];
   const output = ["--reporters", ...REPORTERS, "--json", `--outputFile=${path}`];
-  const atOnce = isNamespaced === true ? SIDE_BY_SIDE : 1;
   const exitCode = await followVerdicts(verdictsPath, onFile, () =>
-    runNode(jestArguments([project], [...output, ...paths], atOnce), {
+    runNode(jestArguments([project], [...output, ...paths]), {
       ...options,
       env: { ...options.env, OAAS_TEST_VERDICTS: verdictsPath },
       last: { path, lingerMs: LINGER_MS },

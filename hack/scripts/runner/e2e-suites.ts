@@ -34,11 +34,6 @@ export interface E2eSuite {
   readonly images: readonly Image[];
   /** `own`: it starts its own clusters. `none`: it needs none. Absent: it uses the shared one. */
   readonly cluster?: "own" | "none";
-  /**
-   * The suite changes only its own namespaces, `e2e-NAME` and `e2e-NAME-*`, has class names of its
-   * own and measures nothing, so it can run beside other such suites.
-   */
-  readonly isNamespaced?: true;
   /** The suite judges latencies or probes under load, so no second lane may run beside it. */
   readonly needsAllCores?: true;
 }
@@ -79,16 +74,16 @@ export const SHORT_E2E: readonly E2eSuite[] = [
     images: [...PLATFORM, ...FUNCTIONS, ...CODE],
     about: [...OPERATOR, ...GRID, "README.md", TUTORIAL],
   },
-  { name: "mst", images: DATA, isNamespaced: true, about: GRID },
-  { name: "drift", images: FUNCTIONS, isNamespaced: true, about: OPERATOR },
+  { name: "mst", images: DATA, about: GRID },
+  { name: "drift", images: FUNCTIONS, about: OPERATOR },
   { name: "operator", images: FUNCTIONS, about: [...OPERATOR, "hack/operator"] },
-  { name: "trouble", images: FUNCTIONS, isNamespaced: true, about: OPERATOR },
+  { name: "trouble", images: FUNCTIONS, about: OPERATOR },
 ];
 
 /** The long suites that show that no data is lost. */
 export const GUARDING_DATA: readonly E2eSuite[] = [
   { name: "handover", images: VOLUMES, about: CLAIMS },
-  { name: "backup", images: CODE, isNamespaced: true, about: BACKUPS },
+  { name: "backup", images: CODE, about: BACKUPS },
   // A change to a stored format also selects this suite.
   {
     name: "upgrade",
@@ -133,7 +128,7 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
     ],
     cluster: "own",
   },
-  { name: "disaster", images: CODE, isNamespaced: true, about: BACKUPS },
+  { name: "disaster", images: CODE, about: BACKUPS },
   { name: "restore", images: [...PLATFORM, ...CODE], about: BACKUPS, cluster: "own" },
   {
     name: "claim-database",
@@ -221,20 +216,17 @@ const OTHERS: readonly E2eSuite[] = [
   {
     name: "denied-egress",
     images: FUNCTIONS,
-    isNamespaced: true,
     about: [...OPERATOR, ODGM],
   },
   {
     name: "workflows",
     images: CODE,
-    isNamespaced: true,
     about: ["workloads/odgm/invoke", "workloads/gateway/watch", ...CLASSES],
   },
-  { name: "class-suite", images: CODE, isNamespaced: true, about: CLASSES },
+  { name: "class-suite", images: CODE, about: CLASSES },
   {
     name: "model",
     images: DATA,
-    isNamespaced: true,
     about: [
       "hack/convert",
       "controllers/opackage",
@@ -245,7 +237,6 @@ const OTHERS: readonly E2eSuite[] = [
   {
     name: "oaas",
     images: CODE,
-    isNamespaced: true,
     about: ["cli/cluster", "cli/calls", "bin"],
   },
   {
@@ -257,13 +248,11 @@ const OTHERS: readonly E2eSuite[] = [
   {
     name: "code",
     images: CODE,
-    isNamespaced: true,
     about: [...CLASSES, "controllers/class-runtime/render"],
   },
   {
     name: "class-image",
     images: CODE,
-    isNamespaced: true,
     about: [
       "cli/bundle",
       "workloads/runner/program.ts",
@@ -300,7 +289,6 @@ const OTHERS: readonly E2eSuite[] = [
   {
     name: "scale-to-zero",
     images: [...CODE, "fn-echo"],
-    isNamespaced: true,
     about: ["operators/oaas/zero", GATEWAY],
   },
   {

@@ -10,7 +10,7 @@ import { runNode } from "../process/run-node.ts";
 import { REPORTS, runBatch, type BatchOptions, type Report } from "./batch.ts";
 import { CpuMeter, type Account } from "./cpu.ts";
 import type { Need, Unmet } from "./needs.ts";
-import { SIDE_BY_SIDE, type Batch } from "./schedule.ts";
+import type { Batch } from "./schedule.ts";
 import type { Counts } from "./tally.ts";
 
 const PREPARE = "hack/scripts/runner/prepare.ts";
@@ -79,15 +79,14 @@ export class Executor {
   /** Runs the batch, and adds the CPU time to each verdict. */
   async #measure(batch: Batch, options: BatchOptions, report: Report): Promise<Counts> {
     if (process.platform !== "linux") return await runBatch(batch.suites, options, report);
-    const [{ cluster, isNamespaced }] = batch.suites;
-    const atOnce = isNamespaced === true ? Math.min(SIDE_BY_SIDE, batch.suites.length) : 1;
+    const [{ cluster }] = batch.suites;
     let account: Account | undefined;
     const onStart = (pid: number): void => {
       account = this.#meter.open(cluster === undefined ? pid : undefined);
     };
     try {
       return await runBatch(batch.suites, { ...options, onStart }, (suite, verdict) => {
-        const cpuSeconds = (account?.cpuSecondsOfLast(verdict.seconds) ?? 0) / atOnce;
+        const cpuSeconds = account?.cpuSecondsOfLast(verdict.seconds) ?? 0;
         report(suite, { ...verdict, cpuSeconds });
       });
     } finally {

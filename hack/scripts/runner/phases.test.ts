@@ -86,20 +86,6 @@ describe("the time budget", () => {
     expect((await play(e2e, { budgetSeconds, slowdown: 1.05 })).started).toEqual(["0", "1"]);
   });
 
-  it("runs namespaced suites as one batch, and counts the time that they share", async () => {
-    const [shared, beside] = [
-      { cluster: "shared" },
-      { cluster: "shared", isNamespaced: true },
-    ] as const;
-    const e2e = ["a", "b", "alone", "c", "d"].map((name) =>
-      suite(name, "e2e", 60, name === "alone" ? shared : beside),
-    );
-    const budgetSeconds = CLUSTER_UP_SECONDS + 60 + 80;
-    expect((await play(e2e, { budgetSeconds })).started).toEqual(["alone", "a+b+c+d"]);
-    const short = await play(e2e, { budgetSeconds: budgetSeconds - 1 });
-    expect(short).toMatchObject({ started: ["alone", "a+b+c"], skipped: ["d"] });
-  });
-
   it("limits the overrun of a suite, unless it is required", async () => {
     const both = [suite("optional", "unit", 10), suite("quick", "e2e", 30, { isRequired: true })];
     const { limits } = await play(both, { budgetSeconds: 100 });

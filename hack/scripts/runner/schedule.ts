@@ -12,8 +12,6 @@ export const CLUSTER_UP_SECONDS = 150;
 export const OVERRUN_SECONDS = 300;
 /** Test files share a Jest process up to this expected time, which saves its start for each. */
 const BATCH_SECONDS = 120;
-/** The number of namespaced e2e suites that run at the same time. */
-export const SIDE_BY_SIDE = 3;
 const OVER_BUDGET = "no time left in the budget; a later run makes it up";
 
 /** A suite with its place in the schedule. */
@@ -80,13 +78,10 @@ function promise(suites: readonly Selected[], secondsLeft: number): readonly Pla
   });
 }
 
-/**
- * Promised suites first; among them those of the shared cluster, so that it starts only once. Its
- * namespaced suites come together, because they form one batch.
- */
+/** Promised suites first; among them those of the shared cluster, so that it starts only once. */
 function inRunningOrder(lane: readonly Planned[]): readonly Planned[] {
-  const groupOf = ({ isPromised, cluster, isNamespaced }: Planned): number =>
-    (isPromised ? 0 : 3) + (cluster === "shared" ? Number(isNamespaced === true) : 2);
+  const groupOf = ({ isPromised, cluster }: Planned): number =>
+    (isPromised ? 0 : 2) + (cluster === "shared" ? 0 : 1);
   return lane.toSorted((a, b) => groupOf(a) - groupOf(b));
 }
 
@@ -110,8 +105,7 @@ export function* batchesOf(
     const isShared = suite.cluster === "shared";
     const setUp = isShared && !isClusterUp ? CLUSTER_UP_SECONDS : 0;
     const suites: Batch["suites"] = open === undefined ? [suite] : [...open.suites, suite];
-    const added = workSeconds(suites) - workSeconds(open?.suites ?? []);
-    const seconds: number = (open?.seconds ?? 0) + setUp + added;
+    const seconds: number = (open?.seconds ?? 0) + setUp + suite.seconds;
     const urgent = lane.slice(at + 1).filter((one) => one.isPromised && one.rank < suite.rank);
     const keptSeconds = isShared ? workSeconds(urgent) : laneSeconds(urgent);
     const share = suite.isRequired ? Infinity : secondsLeft() - keptSeconds;
@@ -156,7 +150,6 @@ export function forecast(
 
 function canJoin({ suites: [first], seconds }: Batch, suite: Selected): boolean {
   if (suite.step !== first.step || suite.isRequired !== first.isRequired) return false;
-  if (first.isNamespaced === true) return suite.isNamespaced === true;
   const isFile = suite.command.kind === "jest" && (first.cluster ?? suite.cluster) === undefined;
   return isFile && seconds + suite.seconds <= BATCH_SECONDS;
 }
@@ -193,12 +186,8 @@ function laneSeconds(lane: readonly Suite[]): number {
   return setUp + workSeconds(lane);
 }
 
-/** The total time of the suites run in sequence, except that namespaced ones run in parallel. */
 function workSeconds(suites: readonly Suite[]): number {
-  const secondsOf = (isNamespaced: boolean): number[] =>
-    suites.filter((one) => (one.isNamespaced === true) === isNamespaced).map((one) => one.seconds);
-  const together = secondsOf(true);
-  return sum(secondsOf(false)) + Math.max(sum(together) / SIDE_BY_SIDE, ...together);
+  return sum(suites.map(({ seconds }) => seconds));
 }
 
 function sum(values: readonly number[]): number {

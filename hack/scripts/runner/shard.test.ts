@@ -22,12 +22,10 @@ it.each([1, 2, 4])("%d shards have each suite once, and take about equally long"
   expect(Math.max(...shards.map(runSeconds))).toBeLessThan((1.1 * runSeconds(suites)) / count);
 });
 
-it("starts the shared cluster in few shards, and keeps the namespaced suites in one", () => {
+it("starts the shared cluster in few shards", () => {
   const shards = divide(suites, 4);
-  const countOf = (has: (suite: Suite) => boolean): number =>
-    shards.filter((shard) => shard.some(has)).length;
-  expect(countOf(({ cluster }) => cluster === "shared")).toBeLessThan(4);
-  expect(countOf(({ isNamespaced }) => isNamespaced === true)).toBe(1);
+  const sharing = shards.filter((shard) => shard.some(({ cluster }) => cluster === "shared"));
+  expect(sharing.length).toBeLessThan(4);
 });
 
 it("does not depend on the new seeds that a machine draws", () => {

@@ -13,18 +13,15 @@ export function suitesOfShard(suites: readonly Suite[], { index, count }: Shard)
   const shards = Array.from({ length: count }, (): Suite[] => []);
   const shared = suites.filter(({ cluster }) => cluster === "shared");
   const withCluster = Math.ceil((count * runSeconds(shared)) / runSeconds(suites));
-  // Namespaced suites run at the same time, which they can do only on one machine.
-  const namespaced = shared.filter(({ isNamespaced }) => isNamespaced === true);
-  const alone = (some: readonly Suite[], without: readonly Suite[]): Suite[][] =>
-    some.filter((suite) => !without.includes(suite)).map((suite) => [suite]);
-  distribute([namespaced, ...alone(shared, namespaced)], shards.slice(0, withCluster));
-  distribute(alone(suites, shared), shards);
+  const others = suites.filter(({ cluster }) => cluster !== "shared");
+  distribute(shared, shards.slice(0, withCluster));
+  distribute(others, shards);
   return suites.filter((suite) => shards[index - 1]?.includes(suite));
 }
 
-function distribute(groups: readonly (readonly Suite[])[], shards: readonly Suite[][]): void {
-  for (const group of groups.toSorted((a, b) => runSeconds(b) - runSeconds(a))) {
-    const ends = shards.map((shard) => runSeconds([...shard, ...group]));
-    shards[ends.indexOf(Math.min(...ends))]?.push(...group);
+function distribute(suites: readonly Suite[], shards: readonly Suite[][]): void {
+  for (const suite of suites.toSorted((a, b) => b.seconds - a.seconds)) {
+    const ends = shards.map((shard) => runSeconds([...shard, suite]));
+    shards[ends.indexOf(Math.min(...ends))]?.push(suite);
   }
 }

@@ -18,10 +18,6 @@ it.each([
   { suite: "grid", pod: `rawstor-csi node-b set,c  ${image("csi-driver")}`, want: [] },
   { suite: "grid", pod: `default lone ,b  ${image("s3")}`, want: [] },
   { suite: "grid", pod: `e2e-code code new,c  ${image("runner")}`, want: ["runner"] },
-  { suite: "mst", pod: `e2e-code code new,c  ${image("runner")}`, want: [] },
-  { suite: "mst", pod: `e2e-disaster-drill code new,c  ${image("runner")}`, want: [] },
-  { suite: "mst", pod: `e2e-mst code new,c  ${image("runner")}`, want: ["runner"] },
-  { suite: "mst", pod: `default code new,c  ${image("runner")}`, want: ["runner"] },
 ])("$suite, with the pod $pod, has not declared $want", ({ suite, pod, want }) => {
   const found = findUndeclared(e2eSuiteOf(suite), BEFORE, [...BEFORE, pod, pod]);
   expect(found.map((line) => line.split(" ")[0])).toEqual(want);

@@ -1,6 +1,6 @@
 // Decides which pods of the shared cluster a suite has started, and whether it declares their
-// images. Other suites leave workloads behind, and namespaced ones run at the same time.
-import { E2E_SUITES, IMAGE_FOLDERS, type E2eSuite } from "./e2e-suites.ts";
+// images. Other suites leave workloads behind.
+import { IMAGE_FOLDERS, type E2eSuite } from "./e2e-suites.ts";
 
 /** Makes kubectl print a pod as one line: namespace, name, UIDs of its owner and itself, images. */
 export const POD_LINE = [
@@ -19,15 +19,11 @@ export function findUndeclared(
   seen: readonly string[],
 ): readonly string[] {
   const earlier = new Set(before.map((line) => parsePod(line).origin));
-  const neighbors = E2E_SUITES.filter(
-    (one) => suite.isNamespaced === true && one.isNamespaced === true && one.name !== suite.name,
-  );
   const undeclared = Object.keys(IMAGE_FOLDERS).filter(
     (image) => !suite.images.some((declared) => declared === image),
   );
   const found = seen.map(parsePod).flatMap(({ namespace, name, origin, images }) => {
-    const isNeighbors = neighbors.some((one) => `${namespace}-`.startsWith(`e2e-${one.name}-`));
-    if (isNeighbors || earlier.has(origin)) return [];
+    if (earlier.has(origin)) return [];
     return undeclared
       .filter((image) => images.some((reference) => reference.includes(`/${image}:`)))
       .map((image) => `${image} in the pod ${namespace}/${name}`);

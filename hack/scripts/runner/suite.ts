@@ -39,6 +39,4 @@ export interface DeclaredSuite {
   readonly guardsData?: boolean;
   /** For e2e suites: the shared cluster, clusters of its own, or none. */
   readonly cluster?: "shared" | "own" | "none";
-  /** The suite stays in its namespaces of the shared cluster, and runs beside other such suites. */
-  readonly isNamespaced?: boolean;
 }

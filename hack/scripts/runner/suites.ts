@@ -159,7 +159,7 @@ function e2e(suite: E2eSuite): DeclaredSuite {
   const tier = SHORT_E2E.includes(suite) ? "regular" : "long";
   return {
     name: nameOf(file),
-    step: (suite.needsAllCores ?? suite.isNamespaced) === true ? "e2e-load" : "e2e",
+    step: suite.needsAllCores === true ? "e2e-load" : "e2e",
     command: { kind: "jest", project: "e2e", file },
     tier: suite === SHORT_E2E[0] ? "quick" : tier,
     about: suite.about,
@@ -167,6 +167,5 @@ function e2e(suite: E2eSuite): DeclaredSuite {
     unused: UNUSED_IN_CLUSTERS,
     guardsData: SHORT_E2E.includes(suite) || GUARDING_DATA.includes(suite),
     cluster: suite.cluster ?? "shared",
-    isNamespaced: suite.isNamespaced === true,
   };
 }
