@@ -28,12 +28,12 @@ function errorsOf({ project, path, text }: Probe): readonly string[] {
   const { readFile, fileExists, getSourceFile } = host;
   host.fileExists = (file) => file === probePath || fileExists.call(host, file);
   host.readFile = (file) => (file === probePath ? text : readFile.call(host, file));
-  host.getSourceFile = (file, options, ...rest) =>
-    file === probePath
-      ? ts.createSourceFile(file, text, options, true)
-      : parsed.getOrInsertComputed(`${project} ${file}`, () =>
-          getSourceFile.call(host, file, options, ...rest),
-        );
+  host.getSourceFile = (file, options, ...rest) => {
+    if (file === probePath) return ts.createSourceFile(file, text, options, true);
+    const key = `${project} ${file}`;
+    if (!parsed.has(key)) parsed.set(key, getSourceFile.call(host, file, options, ...rest));
+    return parsed.get(key);
+  };
   const program = ts.createProgram({
     rootNames: config.fileNames,
     options: config.options,
