@@ -4352,6 +4352,17 @@ spec:
                             format: int32
                             minimum: 0
                             maximum: 2147483647
+                          podsTime:
+                            description: When their number last changed. A proof needs a minute after it.
+                            type: string
+                            format: date-time
+                            maxLength: 64
+                          presentPods:
+                            description: The ready pods, or the minimum if fewer are ready.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
                           runMs:
                             description: Mean time of a call in a pod.
                             type: string
@@ -4389,11 +4400,11 @@ spec:
                               - throughputRps
                               - version
                           setup:
-                            description: Identifies the present version, settings and number of pods.
+                            description: Identifies the present version, settings and minimum of pods.
                             type: string
                             maxLength: 64
                           setupTime:
-                            description: When the setup last changed. A proof needs a minute after it.
+                            description: When the setup last changed. A goal counts as served a minute after it at the earliest.
                             type: string
                             format: date-time
                             maxLength: 64

@@ -69,13 +69,17 @@ export interface NfrEstimate {
   /** Samples of the CPU time, counted up to four. */
   readonly cpuSamples?: Int32;
   /**
-   * Identifies the present version, settings and number of pods.
+   * Identifies the present version, settings and minimum of pods.
    *
    * @maxLength 64
    */
   readonly setup?: string;
-  /** When the setup last changed. A proof needs a minute after it. */
+  /** When the setup last changed. A goal counts as served a minute after it at the earliest. */
   readonly setupTime?: Time;
+  /** The ready pods, or the minimum if fewer are ready. */
+  readonly presentPods?: Int32;
+  /** When their number last changed. A proof needs a minute after it. */
+  readonly podsTime?: Time;
   /** The round of queries that last changed a cost or the share. */
   readonly time?: Time;
 }

@@ -279,6 +279,7 @@ it.each([
   expect(world.met).toMatch(/^True/);
   world.edit(spec);
   expect(world.run(2, full).nfr?.served).toBeUndefined();
+  expect(world.met).not.toMatch(/^True/);
 });
 
 it("a proof ends when the scaler removes pods that gave it", () => {
@@ -287,6 +288,16 @@ it("a proof ends when the scaler removes pods that gave it", () => {
   expect(world.run(8, full).met).toMatch(/^True/);
   world.replicas = 1;
   expect(world.run(1, full).nfr?.served).toBeUndefined();
+});
+
+it("a goal is met while the scaler changes the pods every minute, but has no proof", () => {
+  const world = worldOf().run(8, light);
+  for (const replicas of [3, 2, 3, 2]) {
+    world.replicas = replicas;
+    expect(world.run(3, full).met).toBe("True Met: served 104 calls/s, goal 100");
+  }
+  expect(world.run(1, light).met).toMatch(/^Unknown Unproven/);
+  expect(world.run(1, full).run(1, light).met).toMatch(/^True Met/);
 });
 
 it("the reserve rises at the pace that the user has set", () => {

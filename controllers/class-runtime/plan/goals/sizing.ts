@@ -61,7 +61,9 @@ export interface Sizing {
   readonly pods: number;
   /** Identifies the version and the settings for which a proof holds. */
   readonly version: string;
-  /** True if the rates of the last minute are those of the present pods and settings. */
+  /** True if the rates of the last minute are those of the present version, settings and minimum. */
+  readonly isCurrent: boolean;
+  /** True if they are also those of the present pods. */
   readonly isSettled: boolean;
 }
 
@@ -125,14 +127,21 @@ function setupOf(
     otherGoalsOf(observed.runtime.spec.requirements),
   ]);
   const pods = Math.max(minimum, readyCount(input));
-  const setup = `${version}/${pods}`;
-  const kept = estimate.setup === setup ? Date.parse(estimate.setupTime ?? "") : NaN;
-  const sinceMs = kept <= input.nowMs ? kept : input.nowMs;
+  // The old version serves during a rollout, so its end is a change too.
+  const isFrozen = input.state?.kind === "Frozen";
+  const setup = fingerprint([version, minimum, isFrozen]);
+  const since = (isSame: boolean, time = ""): number =>
+    isSame && Date.parse(time) <= input.nowMs ? Date.parse(time) : input.nowMs;
+  const setupMs = since(estimate.setup === setup, estimate.setupTime);
+  const podsMs = since(estimate.presentPods === pods, estimate.podsTime);
+  const isCurrent = !isFrozen && isMeasuredSince(input.figures, setupMs);
+  const times = { setupTime: formatTime(setupMs), podsTime: formatTime(podsMs) };
   return {
-    setup: { setup, setupTime: formatTime(sinceMs) },
+    setup: { setup, presentPods: pods, ...times },
     pods,
     version,
-    isSettled: isSettled(input, sinceMs),
+    isCurrent,
+    isSettled: isCurrent && isSettled(input, podsMs),
   };
 }
 
@@ -263,7 +272,10 @@ function readyCount({ pods }: SizingInput): number {
 }
 
 function isSettled({ state, figures }: SizingInput, changedMs = -Infinity): boolean {
-  if (figures === undefined || (state !== undefined && state.kind !== "Steady")) return false;
-  const sinceMs = Math.max(changedMs, state?.sinceMs ?? -Infinity);
-  return figures.atMs - sinceMs >= RATE_WINDOW_MS + lagOf(figures);
+  if (state !== undefined && state.kind !== "Steady") return false;
+  return isMeasuredSince(figures, Math.max(changedMs, state?.sinceMs ?? -Infinity));
+}
+
+function isMeasuredSince(figures: ClassFigures | undefined, sinceMs: number): boolean {
+  return figures !== undefined && figures.atMs - sinceMs >= RATE_WINDOW_MS + lagOf(figures);
 }

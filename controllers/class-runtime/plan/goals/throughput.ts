@@ -1,6 +1,6 @@
-// Judges the throughput goals of a class. An estimate never meets a goal: it is proven once this
-// version has served it for a minute within the other goals. The class's goal counts all its calls,
-// and a function's own goal only those of the function.
+// Judges the throughput goals of a class. An estimate never meets a goal: this version must have
+// served it for a minute within the other goals. If the same pods did, that is a proof, which
+// outlasts the load. The class's goal counts all its calls, and a function's own goal only its own.
 
 import type { ClassRuntimeSpec, NfrCapacity } from "#api/oaas/v1alpha1/index.ts";
 import type { NfrEstimate, NfrProof } from "#api/oaas/v1alpha1/index.ts";
@@ -55,13 +55,13 @@ export function judgeThroughput(observed: ObservedRuntime, evaluation: Evaluatio
   const classRps =
     spec.enforcement?.mode === "Disabled" ? 0 : (spec.requirements?.throughputRps ?? 0);
   const seenRps = servedRpsOf(sumCalls([...(evaluation.figures?.calls.values() ?? [])]));
-  const served = proveClass(observed, evaluation, { goalRps: classRps, seenRps });
+  const { served, servedRps } = proveClass(observed, evaluation, { goalRps: classRps, seenRps });
   const functions = evaluation.functions.flatMap((one) => proveFunction(one) ?? []);
   const ofData = classRps > 0 ? dataEstimate(observed, evaluation, seenRps) : undefined;
   const stages = [
     ...functions.flatMap((fn) => fn.stages),
     ...dataStages(observed, classRps, {
-      servedRps: Number(served?.throughputRps ?? 0),
+      servedRps: Number(servedRps ?? 0),
       fullRps: ofData === undefined ? 0 : dataMillicoresOf(observed) / Number(ofData.cpuMs),
     }),
   ];
@@ -73,18 +73,18 @@ export function judgeThroughput(observed: ObservedRuntime, evaluation: Evaluatio
     goalRps: classRps,
   }));
   const goals = [
-    { prefix: "", goalRps: classRps, seenRps, served, stages: ofClass },
+    { prefix: "", goalRps: classRps, seenRps, servedRps, stages: ofClass },
     ...functions.map((fn) => fn.goal),
   ].filter(({ goalRps }) => goalRps > 0);
-  const isClassProven = classRps <= 0 || served !== undefined;
+  const isClassProven = classRps <= 0 || servedRps !== undefined;
   return {
     capacity: capacityOf(stages),
     estimates: [...functions.map((fn) => fn.estimate), ...(ofData ? [ofData] : [])],
     served,
-    proven: goals.filter((goal) => goal.served !== undefined).map(describe),
-    unproven: goals.filter((goal) => goal.served === undefined).map(describe),
+    proven: goals.filter((goal) => goal.servedRps !== undefined).map(describe),
+    unproven: goals.filter((goal) => goal.servedRps === undefined).map(describe),
     outOfReach: functions.flatMap(({ goal, sizing }) => {
-      const isProven = isClassProven && (goal.goalRps <= 0 || goal.served !== undefined);
+      const isProven = isClassProven && (goal.goalRps <= 0 || goal.servedRps !== undefined);
       const found = [...(isProven ? [] : sizing.limits), ...sizing.obstacles];
       return found.map((text) => goal.prefix + text);
     }),
@@ -96,15 +96,21 @@ interface Rates {
   readonly seenRps: number;
 }
 
+interface Service {
+  /** The rate that meets the goal: that of the proof, or else that of the last minute. */
+  readonly servedRps?: string;
+  readonly served?: NfrProof;
+}
+
 interface Goal extends Rates {
   readonly prefix: string;
-  readonly served: NfrProof | undefined;
+  readonly servedRps: string | undefined;
   readonly stages: readonly Loaded[];
 }
 
-function describe({ prefix, goalRps, seenRps, served, stages }: Goal): string {
+function describe({ prefix, goalRps, seenRps, servedRps, stages }: Goal): string {
   const goal = `goal ${goalRps}`;
-  if (served !== undefined) return `${prefix}served ${served.throughputRps} calls/s, ${goal}`;
+  if (servedRps !== undefined) return `${prefix}served ${servedRps} calls/s, ${goal}`;
   const seen = `seen ${formatFigure(seenRps)}`;
   const lowest = lowestOf(stages);
   if (lowest === undefined) return `${prefix}no estimate yet, ${seen} calls/s, ${goal}`;
@@ -118,9 +124,9 @@ function proveFunction(measured: Measurement) {
   if (sizing === undefined) return undefined;
   const rates = { goalRps: sizing.ownRps, seenRps: servedRpsOf(seen) };
   const now = { pods: sizing.pods, version: sizing.version };
-  const served = prove(sizing.estimate.served, now, rates, isSound(measured));
+  const { served, servedRps } = prove(sizing.estimate.served, now, rates, [measured]);
   const stages = sizing.stages.map((stage) => ({ ...stage, name, goalRps: sizing.goalRps }));
-  const goal: Goal = { ...rates, prefix: `${name}: `, served, stages };
+  const goal: Goal = { ...rates, prefix: `${name}: `, servedRps, stages };
   const estimate: NfrEstimate = present({ ...sizing.estimate, served });
   return { sizing, stages, goal, estimate };
 }
@@ -129,7 +135,7 @@ function proveClass(
   { runtime }: ObservedRuntime,
   { functions, data }: Evaluation,
   rates: Rates,
-): NfrProof | undefined {
+): Service {
   const versions = functions.map(({ name, sizing }) => `${name} ${sizing?.version}`).join();
   const now = {
     pods: functions.reduce((sum, { sizing }) => sum + (sizing?.pods ?? 0), data?.readyPods ?? 0),
@@ -138,29 +144,35 @@ function proveClass(
   const called = [...functions, ...(data ? [data] : [])].filter(
     ({ seen }) => servedRpsOf(seen) + (seen?.failedRps ?? 0) > 0,
   );
-  return prove(runtime.status?.nfr?.served, now, rates, called.every(isSound));
+  return prove(runtime.status?.nfr?.served, now, rates, called);
 }
 
-/** True if the rate of the last minute was served by the present pods, within the other goals. */
+/** True if the rate of the last minute was served by the present version, within the other goals. */
 function isSound({ goals, seen = {}, sizing }: Measurement): boolean {
   const verdicts = judgeGoals({ ...goals, throughputRps: undefined }, seen, 1);
   return (
-    (sizing?.isSettled ?? true) && verdicts.every(({ kind }) => kind === "Met" || kind === "Easy")
+    (sizing?.isCurrent ?? true) && verdicts.every(({ kind }) => kind === "Met" || kind === "Easy")
   );
 }
 
-/** Keeps a proof while it holds, or else makes one of the present rate if that meets the goal. */
+/**
+ * Keeps a proof while it holds, or else judges the last minute. That minute can meet the goal
+ * without giving a proof, since a scaler may change the pods every minute under a steady load.
+ */
 function prove(
   before: NfrProof | undefined,
   now: Omit<NfrProof, "throughputRps">,
   { goalRps, seenRps }: Rates,
-  isTrusted: boolean,
-): NfrProof | undefined {
-  if (goalRps <= 0) return undefined;
+  called: readonly Measurement[],
+): Service {
+  if (goalRps <= 0) return {};
   const holds = before?.version === now.version && before.pods <= now.pods;
-  if (holds && Number(before.throughputRps) >= goalRps) return before;
-  const throughputRps = decimal(seenRps);
-  return isTrusted && Number(throughputRps) >= goalRps ? { throughputRps, ...now } : undefined;
+  if (holds && Number(before.throughputRps) >= goalRps)
+    return { served: before, servedRps: before.throughputRps };
+  const servedRps = decimal(seenRps);
+  if (Number(servedRps) < goalRps || !called.every(isSound)) return {};
+  const isSettled = called.every(({ sizing }) => sizing?.isSettled ?? true);
+  return isSettled ? { served: { throughputRps: servedRps, ...now }, servedRps } : { servedRps };
 }
 
 /** The CPU of a call in the busiest data pod. The pods of a grid also serve other classes. */
