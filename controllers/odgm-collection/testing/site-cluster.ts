@@ -6,6 +6,7 @@ import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { OdgmCollection, OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
+import { KubeErasurePort } from "#controllers/erasure/port.ts";
 import { KINDS, sleep, type KubeObject } from "#controllers/runtime/index.ts";
 import { Manager } from "#controllers/runtime/lifecycle/operator-process.ts";
 import { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
@@ -62,7 +63,8 @@ export class SiteCluster {
       timers: this.#clock,
       rng: seededRng(this.number + 1),
     });
-    manager.add(odgmCollectionController(DEFAULTS, this.#port()));
+    const erasure = new KubeErasurePort(manager.client);
+    manager.add(odgmCollectionController(DEFAULTS, this.#port(), erasure));
     await manager.run(signal);
   }
 
