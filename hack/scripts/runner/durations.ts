@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import type { Entry } from "./record.ts";
 
-/** A suite's wall time and CPU time on two cores. Without a CPU time, it is only an estimate. */
+/** A suite's wall time and CPU time on two cores. */
 type Duration = Pick<Entry, "seconds" | "cpuSeconds">;
 
 /** The durations by the name of the suite. */
