@@ -61,7 +61,7 @@ export interface Sizing {
   readonly pods: number;
   /** Identifies the version and the settings for which a proof holds. */
   readonly version: string;
-  /** True if the rates of the last minute are those of the present version, settings and minimum. */
+  /** True if the last minute's rates are those of the present version, settings and minimum. */
   readonly isCurrent: boolean;
   /** True if they are also those of the present pods. */
   readonly isSettled: boolean;

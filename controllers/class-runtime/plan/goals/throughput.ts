@@ -147,7 +147,7 @@ function proveClass(
   return prove(runtime.status?.nfr?.served, now, rates, called);
 }
 
-/** True if the rate of the last minute was served by the present version, within the other goals. */
+/** True if the last minute's rate was served by the present version, within the other goals. */
 function isSound({ goals, seen = {}, sizing }: Measurement): boolean {
   const verdicts = judgeGoals({ ...goals, throughputRps: undefined }, seen, 1);
   return (
