@@ -38,6 +38,8 @@ export class GoalsWorld {
   replicas = 0;
   /** The Deployment's revision. */
   revision = 1;
+  /** How many of its pods still run the former revision. */
+  oldPods = 0;
   /** The pods that the last pass has planned without load. */
   minimum = 0;
   children: readonly Rendered[] = [];
@@ -118,7 +120,7 @@ export class GoalsWorld {
     const { replicas } = this;
     const { metadata, spec } = this.#deployment ?? {};
     const annotations = { "deployment.kubernetes.io/revision": String(this.revision) };
-    const counts = { updatedReplicas: replicas, availableReplicas: replicas };
+    const counts = { updatedReplicas: replicas - this.oldPods, availableReplicas: replicas };
     const deployment = spec && {
       metadata: { ...metadata, annotations },
       spec: { ...spec, replicas },

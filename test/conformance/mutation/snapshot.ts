@@ -22,14 +22,8 @@ export interface Snapshot {
 const NOISE = new Set([
   ...["uid", "resourceVersion", "creationTimestamp", "generation", "managedFields"],
   ...["lastTransitionTime", "observedGeneration", "acceptedGeneration", "deletionTimestamp"],
-  ...[
-    "assignmentGeneration",
-    "lastDueAt",
-    "setupTime",
-    "podsTime",
-    "uptime",
-    ANNOTATIONS.appliedEdit,
-  ],
+  ...["assignmentGeneration", "lastDueAt", "setupTime", "podsTime", "uptime"],
+  ANNOTATIONS.appliedEdit,
 ]);
 /** Matches the uids that the fake API server generates. */
 const UID = /uid-\d+/g;

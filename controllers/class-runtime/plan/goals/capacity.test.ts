@@ -300,6 +300,16 @@ it("a goal is met while the scaler changes the pods every minute, but has no pro
   expect(world.run(1, full).run(1, light).met).toMatch(/^True Met/);
 });
 
+it("a goal is not met by the calls of a rollout, until a minute after its end", () => {
+  const world = worldOf().run(8, full);
+  world.revision += 1;
+  world.oldPods = 1;
+  expect(world.run(8, full).met).toMatch(/^Unknown Unproven/);
+  world.oldPods = 0;
+  expect(world.run(4, full).met).toMatch(/^Unknown Unproven/);
+  expect(world.run(1, full).met).toMatch(/^True Met/);
+});
+
 it("the reserve rises at the pace that the user has set", () => {
   const pace = { stabilitySeconds: 60, cooldownSeconds: 300, maxDeltaPercent: 10 };
   const enforcement = { mode: "Enforce", reserve: true, ...pace } as const;

@@ -96,7 +96,7 @@ interface Rates {
   readonly seenRps: number;
 }
 
-interface Service {
+interface Judgement {
   /** The rate that meets the goal: that of the proof, or else that of the last minute. */
   readonly servedRps?: string;
   readonly served?: NfrProof;
@@ -135,7 +135,7 @@ function proveClass(
   { runtime }: ObservedRuntime,
   { functions, data }: Evaluation,
   rates: Rates,
-): Service {
+): Judgement {
   const versions = functions.map(({ name, sizing }) => `${name} ${sizing?.version}`).join();
   const now = {
     pods: functions.reduce((sum, { sizing }) => sum + (sizing?.pods ?? 0), data?.readyPods ?? 0),
@@ -164,7 +164,7 @@ function prove(
   now: Omit<NfrProof, "throughputRps">,
   { goalRps, seenRps }: Rates,
   called: readonly Measurement[],
-): Service {
+): Judgement {
   if (goalRps <= 0) return {};
   const holds = before?.version === now.version && before.pods <= now.pods;
   if (holds && Number(before.throughputRps) >= goalRps)
